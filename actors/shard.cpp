@@ -22,9 +22,9 @@
 #include "actors/calls/pause.hpp"
 #include "actors/execution/actor_scheduler.hpp"
 #include "actors/execution/guarded_clock.hpp"
-#include "actors/line_runner.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
+#include "actors/pending_operation.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/root_supervisor.hpp"
@@ -39,7 +39,6 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/encoding/reply_codec.hpp"
-#include "core/import/import_line.hpp"
 #include "core/import/line_id.hpp"
 #include "core/queries/health_report.hpp"
 #include "core/values/nested.hpp"
@@ -47,7 +46,6 @@
 #include "recovery/protocol/shard_recovery.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/projection.hpp"
@@ -59,8 +57,7 @@ using nlohmann::json;
 
 namespace {
 
-rejection key_reused(const idempotency_key& key) {
-  if (key.is_of_import) return rejection::conflict("Another line is being imported under this name and line number.");
+rejection key_reused() {
   return rejection::invalid("Idempotency-Key", "This Idempotency-Key was used with another request; use a new key for a new request.");
 }
 
@@ -91,22 +88,6 @@ json import_report(const storage::snapshot& now, std::string_view name) {
 }
 
 rejection not_replayable(const std::string& why) { return rejection::conflict("This dead letter cannot be replayed: " + why); }
-
-// Calls `done` exactly once. If this object is destroyed without an answer, because the node stopped before the commit, it reports that the
-// outcome is unknown.
-class pending_operation {
- public:
-  explicit pending_operation(shard::done_handler done) : done_(std::move(done)) {}
-  pending_operation(const pending_operation&) = delete;
-  pending_operation& operator=(const pending_operation&) = delete;
-  ~pending_operation() {
-    if (done_) done_(rejection::outcome_unknown("The node stopped or lost its leadership"));
-  }
-  void answer(std::optional<rejection> rejected) { std::exchange(done_, nullptr)(std::move(rejected)); }
-
- private:
-  shard::done_handler done_;
-};
 
 // Returns a token generator for tests. Tests restart a node with the same seed, so the journal's position and the time are mixed in to get
 // new tokens.
@@ -145,8 +126,8 @@ class shard::keys_in_flight {
     if (at->second.fingerprint == key.fingerprint)
       at->second.also.push_back(std::move(on_answer));
     else
-      at->second.also.push_back([key, respond_with = std::move(on_answer)](const command_response&) {
-        respond_with({key_reused(key), {}, false});
+      at->second.also.push_back([respond_with = std::move(on_answer)](const command_response&) {
+        respond_with({key_reused(), {}, false});
       });
     return false;
   }
@@ -229,6 +210,7 @@ void shard::start() {
   if (settings_.faults_enabled) prepare_faults();
   guarded_ = std::make_unique<guarded_clock>(*given_.time, settings_.clock_jump_min, settings_.clock_settle);
   given_.time = guarded_.get();
+  imports_ = make_imports();
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
   storage::check_fixed_settings(*given_.store->read(), *given_.system);
   storage::store_fixed_settings(*given_.store, given_.system->formats.settings);
@@ -417,33 +399,9 @@ bool has_personal_text(const value& command, const std::set<std::string, std::le
 
 }  // namespace
 
-void shard::import_lines(line_run run, run_handler done) {
-  // Most lines are begun by the actor of the line before them, so the shard may be stopping.
-  const auto send = [this](command_request r, response_handler on_answer, std::function<void()> on_appended) {
-    const auto running = answers_.enter();
-    if (!running) return on_answer({rejection::stopped("The node is stopping."), {}, false});
-    execute(std::move(r), std::move(on_answer), std::move(on_appended));
-  };
-  run_lines(system(), *given_.time, std::move(run), send, std::move(done));
-}
-
-// The response waits for the journal, which confirms that this node was still the leader when it read the lines.
-void shard::find_imported(line_range lines, checksums_handler done) {
-  const auto running = answers_.enter();
-  if (!running || !is_confirmed()) return done(rejection::stopped("The shard is starting or stopping."));
-  std::vector<line_checksum> found;
-  try {
-    found = storage::imported_lines::within(*given_.store->read(), lines);
-  } catch (const storage::storage_error& e) { return done(rejection::failed(e.what())); }
-  const auto pending = std::make_shared<pending_operation>(
-      [found = std::move(found), done = std::move(done)](std::optional<rejection> why) { why ? done(std::move(*why)) : done(found); });
-  journal_->append({.on_durable = {[pending] { pending->answer({}); }}});
-}
-
-void shard::execute(command_request r, response_handler on_answer, std::function<void()> on_appended) {
+void shard::execute(command_request r, response_handler on_answer) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
-  if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)  // a single shard has no copier
-    on_answer = after_copying(std::move(on_answer), r.time_limit);
+  on_answer = after_copying(r.context, std::move(on_answer), r.time_limit);
   if (r.idempotency) {
     const auto key = *r.idempotency;
     if (!keys_->enter(key, on_answer)) return;
@@ -456,16 +414,23 @@ void shard::execute(command_request r, response_handler on_answer, std::function
     // The stored response is looked up only now, when no other request with this key can be in progress.
     if (auto before = stored_response(key)) return on_answer(std::move(*before));
   }
-  if (auto why = rejection_of_request()) return on_answer({std::move(*why), {}, false});
+  const auto time_limit = r.time_limit;
+  auto client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
+  auto d = prepare(std::move(r));
+  if (!d) return on_answer({d.why(), {}, false});
+  (*d)->client = std::move(client);
+  submit(std::move(*d), time_limit, std::move(on_answer));
+}
+
+// The delivery is marked as acknowledged until it is submitted, so that destroying it has no effect.
+result<delivery_ptr> shard::prepare(command_request&& r) {
+  if (auto why = rejection_of_request()) return std::move(*why);
   if (const auto names = shared_->directory.names_being_erased.get(); names && has_personal_text(r.command, *names))
-    return on_answer(
-        {rejection::overloaded("This request names a person whose data is being erased. Nothing was changed; try again later."),
-         {},
-         false});
+    return rejection::overloaded("This request names a person whose data is being erased. Nothing was changed; try again later.");
   const bool creates = !r.id;
   auto d = std::make_shared<delivery>(shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only),
                                                                              r.idempotency, std::move(r.owners), std::move(r.kept)});
-  d->as<delivery::request>().on_appended = std::move(on_appended);
+  d->acknowledged = true;
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
   d->payload = std::move(r.command);
@@ -481,12 +446,10 @@ void shard::execute(command_request r, response_handler on_answer, std::function
     } catch (const std::exception& e) {
       telemetry::log(telemetry::level::error, "a command was rejected, because the function that computes its aggregate's key failed",
                      {{"context", context.name}, {"error", e.what()}});
-      d->acknowledged = true;
-      return on_answer({rejection::failed("The context '" + context.name + "' failed to handle the request."), {}, false});
+      return rejection::failed("The context '" + context.name + "' failed to handle the request.");
     }
-  d->client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
   d->correlation = d->to;
-  submit(std::move(d), r.time_limit, std::move(on_answer));
+  return d;
 }
 
 // Wraps `on_answer` for a command that changes reference data, so that a successful response waits until the other shards have copied the
@@ -495,7 +458,8 @@ void shard::execute(command_request r, response_handler on_answer, std::function
 //
 // A stored response that is returned for a retry with the same idempotency key waits too. The first attempt may have been interrupted after
 // its commit, but before the other shards had copied the change.
-response_handler shard::after_copying(response_handler on_answer, milliseconds time_limit) {
+response_handler shard::after_copying(std::uint16_t context, response_handler on_answer, milliseconds time_limit) {
+  if (settings_.place.shards == 1 || !system().contexts[context].is_reference_data) return on_answer;  // a single shard has no copier
   return
       [this, respond_with = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_response a) {
         if (a.rejected) return respond_with(std::move(a));
@@ -587,10 +551,6 @@ void shard::store_fact(command_request request, response_handler on_answer) {
 // treated as absent, because the request may already have been executed.
 std::optional<command_response> shard::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
-  if (key.is_of_import) {
-    const auto imported = storage::imported_lines::checksum_of(*now, key);
-    return imported ? std::optional(command_response{difference_from_imported(*imported, key.fingerprint), {}, true}) : std::nullopt;
-  }
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
@@ -598,7 +558,7 @@ std::optional<command_response> shard::stored_response(const idempotency_key& ke
   if (shared_->ages.has_expired(entry.at, sequence)) return std::nullopt;
   // `state` is null if the context has been removed from the system.
   const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;
-  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_reused(key), {}, false};
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_reused(), {}, false};
   command_response response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
   const auto r = storage::read_record(*now, sequence, shared_->types);
   if (!r) throw decode_error("record " + std::to_string(sequence) + " is missing");
@@ -620,6 +580,7 @@ std::optional<rejection> shard::rejection_of_request() const {
 }
 
 void shard::submit(delivery_ptr d, milliseconds time_limit, response_handler on_answer) {
+  d->acknowledged = false;
   auto& requests = shared_->requests;
   const bool must_wait = ++requests.in_flight > requests.running_max() || requests.queued > 0;
   const auto now_us = given_.time->steady_us();

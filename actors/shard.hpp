@@ -112,7 +112,7 @@ class shard final : public shard_facade {
   void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
 
   const system_declaration& system() const noexcept override { return *given_.system; }
-  void ask(command_request request, response_handler on_answer) override { execute(std::move(request), std::move(on_answer), {}); }
+  void ask(command_request request, response_handler on_answer) override { execute(std::move(request), std::move(on_answer)); }
   void import_lines(line_run run, run_handler done) override;
   void find_imported(line_range lines, checksums_handler done) override;
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return queries_.get(from, id); }
@@ -164,15 +164,18 @@ class shard final : public shard_facade {
 
  private:
   class keys_in_flight;
+  class imports;  // shard_imports.cpp
 
-  void execute(command_request request, response_handler on_answer, std::function<void()> on_appended);
+  std::shared_ptr<imports> make_imports();
+  void execute(command_request request, response_handler on_answer);
+  result<std::shared_ptr<delivery>> prepare(command_request&& request);
   std::optional<command_response> stored_response(const idempotency_key& key) const;
   std::optional<rejection> rejection_of_request() const;
   bool has_aggregate(const storage::address& a) const;
   std::vector<telemetry::background_job> jobs() const;
   bool redirect(storage::stored_message& m) const;
   void store_fact(command_request request, response_handler on_answer);
-  response_handler after_copying(response_handler on_answer, milliseconds time_limit);
+  response_handler after_copying(std::uint16_t context, response_handler on_answer, milliseconds time_limit);
   void submit(std::shared_ptr<delivery> d, milliseconds time_limit, response_handler on_answer);
   bool lacks_receiver(const storage::dead_letter& letter) const;
   std::optional<rejection> reject_replay(std::uint64_t id, const storage::dead_letter& letter) const;
@@ -201,6 +204,7 @@ class shard final : public shard_facade {
   // aggregates during the shutdown.
   process::lifetime_guard answers_;
   const std::unique_ptr<keys_in_flight> keys_;
+  std::shared_ptr<imports> imports_;
   std::atomic<bool> started_{false}, stopped_{false};
   // True once the shard has been ready. By then it has resolved all work that was half-finished at its start.
   mutable std::atomic<bool> recovered_{false};

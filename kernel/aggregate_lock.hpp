@@ -40,7 +40,8 @@ struct aggregate_lock {
   decision_latch latch = {};
   std::atomic<bool> is_loaded{false};  ///< whether `committed` is set
   std::atomic<cache_state> in_cache{cache_state::absent};
-  std::atomic<std::size_t> cached_bytes{0};  ///< what the lock_cache has charged for this lock
+  std::atomic<std::size_t> cached_bytes{0};      ///< what the lock_cache has charged for this lock
+  std::atomic<std::uint64_t> cached_version{0};  ///< the version of the state for which `cached_bytes` was computed
   aggregate_state committed = {};
   /// The state with all intents applied. It is empty if it must be computed again.
   aggregate_state pending = {};

@@ -4,8 +4,9 @@
 
 namespace crema::kernel {
 
-/// Says which entity (actor) may add intents and read locks to an aggregate's lock. Two entities can compete for that right: the
-/// aggregate's own entity, and an entity that decides a batch of asks to several aggregates. Neither entity ever waits for the latch.
+/// Says which entity (actor) may add intents and read locks to an aggregate's lock, or append a line of an import. Two entities can compete
+/// for that right: the aggregate's own entity, and an entity that decides a batch of asks to several aggregates. Neither entity ever waits
+/// for the latch.
 ///
 /// The aggregate's own entity takes the latch even if the other entity holds it, and keeps the latch while it has work. The entity of a
 /// batch gets the latch only if the latch is free. An entity that has lost the latch notices the loss when it tries to add its intent or

@@ -6,6 +6,14 @@
 
 namespace crema::actors {
 
+bool may_bypass_actors(const entity_dependencies& shared, std::uint16_t context) {
+  const auto& status = shared.contexts[context];
+  // A batch bypasses the mailboxes, and must not overtake a durable message that waits there.
+  if (status.outbox.load() > 0) return false;
+  // Injected faults and simulated delays act only on an aggregate's own actor.
+  return !shared.faults.watching() && status.settings.slow_max.count() <= 0;
+}
+
 std::vector<storage::address> ask_rounds::receivers_of(const entity_context& entity, const outcome& o) {
   const auto& own = entity.declaration();
   std::vector<storage::address> receivers;
@@ -76,10 +84,7 @@ bool ask_rounds::may_batch(const storage::address& first) const {
   // A batch is decided without starting the actors of its receivers. A new aggregate is likely to get further messages soon, so send it an
   // ordinary ask, which starts its actor.
   if (first.key.empty() && !context.recorded.may_contain(first.id)) return false;
-  // A batch bypasses the mailboxes, and an ask must not overtake a durable message that waits there.
-  if (context.outbox.load() > 0) return false;
-  // Injected faults and simulated delays act only on an aggregate's own actor.
-  return !shared_.faults.watching() && context.settings.slow_max.count() <= 0;
+  return may_bypass_actors(shared_, first.context);
 }
 
 void ask_rounds::search() {

@@ -8,6 +8,9 @@
 
 namespace crema::actors {
 
+/// Whether a batch may decide commands for the aggregates of this context, in place of their own actors.
+bool may_bypass_actors(const entity_dependencies& shared, std::uint16_t context);
+
 /// Sends the asks of a decision's rounds (kernel/decision.hpp), and hands their replies to the decision. `d` is the decision's command. All
 /// constructor arguments must outlive this object.
 class ask_rounds {

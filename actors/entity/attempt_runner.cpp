@@ -78,7 +78,7 @@ attempt_runner::progress attempt_runner::run() {
   if (decision_ && d_->payload.as<prepare_step>() != nullptr) return finish_preparation();
   for (next step = attempt_.begin();; step = perform(std::get<effect>(step))) {
     if (const auto* const end = std::get_if<progress>(&step)) return *end;
-    if (e_.entry != nullptr && needs_own_actor(std::get<effect>(step))) return progress::must_wait;
+    if (e_.is_batching() && needs_own_actor(std::get<effect>(step))) return progress::must_wait;
   }
 }
 
@@ -163,7 +163,7 @@ attempt_runner::next attempt_runner::run_rule() {
 
 // Ends the command, because data that it needs cannot be read at present.
 attempt_runner::progress attempt_runner::fail(const rejection& why) {
-  if (e_.entry != nullptr) return progress::must_wait;
+  if (e_.is_batching()) return progress::must_wait;
   if (decision_) decision_->abort();
   e_.record_handled(*d_, true, name_of(why.kind));
   d_->is_durable() ? e_.report_failure(std::move(d_), why.detail, handler_failed::cause::participant_unavailable)
@@ -266,7 +266,7 @@ std::optional<attempt_runner::effect> attempt_runner::conflict_with_readers(cons
   blockers = transactions.with(
       [&, subject = e_.self()](kernel::protocol& shard) { return shard.locks.ranges.searchers_of(subject, change, own()); });
   if (blockers.empty()) return std::nullopt;
-  if (e_.entry == nullptr && !attempt_.seen().has_others) announce(kernel::announcement::kind::step, change);
+  if (!e_.is_batching() && !attempt_.seen().has_others) announce(kernel::announcement::kind::step, change);
   return attempt_.on_conflict(lock_reason::locked_range, std::move(blockers));
 }
 
@@ -285,7 +285,7 @@ attempt_runner::next attempt_runner::lock_lookups() {
   if (found.blockers.empty()) return found.is_outdated ? next(progress::outdated) : attempt_.on_done();
   const auto is_down = [&](const transaction_ptr& t) { return t->is_stand_in() && shared_.partners->network().is_down(t->id.shard); };
   const auto down =
-      shared_.partners && !d_->is_durable() && e_.entry == nullptr ? std::ranges::find_if(found.blockers, is_down) : found.blockers.end();
+      shared_.partners && !d_->is_durable() && !e_.is_batching() ? std::ranges::find_if(found.blockers, is_down) : found.blockers.end();
   if (down == found.blockers.end()) return attempt_.on_conflict(lock_reason::reference_row, std::move(found.blockers));
   e_.record_handled(*d_, true, name_of(rejection_kind::overloaded));
   step_recorder(e_).reject(d_, copy_is_not_current(shared_.system, {(*down)->id.shard, shared_.settings.place.shards}));
@@ -457,8 +457,8 @@ attempt_runner::next attempt_runner::conclude() {
   auto* const unlocked = !of && !references_.reads().rows.empty() ? &references_.reads() : nullptr;
   const bool has_unprepared = decision_ && !decision_->unprepared.empty();
   if (const auto needed = has_unprepared ? rebase_tentative_steps() : std::nullopt) return *needed;
-  const auto status =
-      step_recorder(e_).commit(d_, {*decided(), std::move(next_), now_}, {of, e_.lock, attempt_.seen(), has_unprepared, unlocked});
+  const auto status = step_recorder(e_).commit(d_, {*decided(), std::move(next_), now_},
+                                               {of, e_.lock, attempt_.seen(), has_unprepared, unlocked, e_.decides_lines ? &e_ : nullptr});
   return status == step_recorder::status::done ? progress::done : progress::outdated;
 }
 

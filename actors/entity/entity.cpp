@@ -47,7 +47,7 @@ caf::behavior entity::make_behavior() {
         reconsider_waiting();
         run_ready_work();
       },
-      [this](retire) { e_.end(); });
+      [this](retire) { e_.end(); }, [this](line_batch_ptr& lines) { decide_lines(std::move(lines)); });
 }
 
 // Destroying the unfinished deliveries returns them to the supervisor, so an interrupted transaction runs again.
@@ -70,6 +70,10 @@ void entity::on_exit() {
 // Called when the watchdog has given up on a step that does not return. The step may still be running on its thread, so the command and the
 // replies that it reads must not be freed.
 void entity::on_abandoned(const std::string& report) {
+  if (lines_ != nullptr) {  // the line is sent again as a request, which then meets the quarantine of its step
+    if (const auto lost = std::exchange(lines_->current, {}).line) lost->acknowledged = true;
+    return lines_->end();
+  }
   auto d = std::make_shared<delivery>(std::move(*e_.current));
   e_.current->payload = d->payload;
   e_.current->acknowledged = true;

@@ -6,7 +6,7 @@
 // loads the aggregate's state row when it gets its first message. A delivery that conflicts with the locks of another transaction waits in
 // the entity; the rules for such conflicts are in kernel/.
 //
-// A bulkhead spawns entities too. These entities have no aggregate of their own, and decide batches of asks (entity_batching.cpp).
+// Some entities have no aggregate of their own, and decide batches of asks or of import lines (entity_batching.cpp).
 //
 // The entity owns the deliveries and the decision that waits for replies. For the work on one delivery, it uses three helpers, which share
 // its entity_context:
@@ -20,6 +20,7 @@
 #include <memory>
 #include <string>
 
+#include "actors/dispatch/line_batch.hpp"
 #include "actors/entity/entity_context.hpp"
 #include "actors/entity/thread_share.hpp"
 #include "actors/transactions/open_decision.hpp"
@@ -44,7 +45,7 @@ struct entity_ended {
 class entity : public base_actor {
  public:
   entity(caf::actor_config& cfg, const entity_dependencies& shared, entity_identity initial, caf::actor supervisor);
-  /// Creates an entity that has no aggregate of its own, and decides batches of asks to this context.
+  /// Creates an entity that has no aggregate of its own, and decides batches for this context.
   entity(caf::actor_config& cfg, const entity_dependencies& shared, std::uint16_t context);
 
   caf::behavior make_behavior() override;
@@ -111,6 +112,10 @@ class entity : public base_actor {
   // entity_batching.cpp
   void decide_batch(delivery_ptr d);
   void decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t evictions);
+  void decide_lines(line_batch_ptr lines);
+  bool decide_line(const line_batch& of, delivery_ptr d);
+  void attempt_in_batch(delivery_ptr& d);
+  void end_attempt_in_batch() noexcept;
 
   // entity_faults.cpp
   void resume_delayed();
@@ -130,6 +135,7 @@ class entity : public base_actor {
   decision_ptr open_;
   std::unique_ptr<blocked_state> blocked_;
   const decision_ptr* deciding_ = nullptr;  // the decision of the running attempt; null between attempts
+  line_batch* lines_ = nullptr;             // set while the entity decides import lines
   thread_share thread_share_;               // held while the entity decides a command
   bool busy_ = false;                       // true while a delivery is delayed
   bool was_late_ = false;                   // the current delivery had missed its deadline when it began

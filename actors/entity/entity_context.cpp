@@ -51,7 +51,7 @@ bool entity_context::ensure_lock() {
 }
 
 void entity_context::take_latch() noexcept {
-  if (lock && entry == nullptr) (latched_ = lock.get())->latch.take(this);
+  if (lock && !is_batching()) (latched_ = lock.get())->latch.take(this);
 }
 
 bool entity_context::try_take_latch() noexcept {

@@ -71,6 +71,8 @@ class entity_context {
   command_checks checks() const noexcept { return {shared, declaration(), step, identity.id, identity.key, state}; }
   storage::address self() const { return {identity.guard.where.context, identity.id, identity.key}; }
   std::uint64_t last_appended() const noexcept { return identity.gauge->last_appended.load(std::memory_order_relaxed); }
+  /// Whether the entity decides for aggregates that are not its own. It must then neither wait nor ask.
+  bool is_batching() const noexcept { return entry != nullptr || decides_lines; }
   /// Stands for this entity in the kernel, which returns it when the entity must be woken.
   const kernel::watcher_ptr& watcher() { return watcher_ ? watcher_ : watcher_ = watcher_for(actor); }
 
@@ -85,7 +87,7 @@ class entity_context {
   /// Creates the aggregate's lock if there is none. If this entity has been replaced by a successor, ends the entity and returns false.
   bool ensure_lock();
   /// Takes the latch of the aggregate's lock, even if another entity holds it (kernel/decision_latch.hpp). While this entity decides a
-  /// batch of asks, it does nothing: such an entity may only take a free latch, with try_take_latch().
+  /// batch, it does nothing: such an entity may only take a free latch, with try_take_latch().
   void take_latch() noexcept;
   bool try_take_latch() noexcept;
   void release_latch() noexcept;
@@ -111,6 +113,7 @@ class entity_context {
   std::int64_t began_us = 0;  ///< when the current step began
   trace_context own_span;     ///< the current step's span
   bool is_ending = false;
+  bool decides_lines = false;  ///< true while this entity is working on a batch of import lines
 
  private:
   kernel::watcher_ptr watcher_;

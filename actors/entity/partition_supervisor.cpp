@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/dispatch/inbox.hpp"
+#include "actors/dispatch/line_batch.hpp"
 #include "actors/entity/actor_survey.hpp"
 #include "actors/entity/entity.hpp"
 #include "actors/entity/mailbox.hpp"
@@ -189,6 +190,14 @@ class active_entities {
     slots_.clear();
     count_active();
     by_use_.clear();
+  }
+
+  /// Passivates all aggregates. Returns false if one of them is busy.
+  bool passivate_all() {
+    for (auto left = by_use_.size(); left > 0; --left) passivate_or_requeue(by_use_.begin());
+    count_active();
+    clear_cached_keys();
+    return empty();
   }
 
   /// Passivates the aggregates that have not been used for a long time. A busy aggregate moves to the back of the LRU list instead, so the
@@ -403,7 +412,8 @@ class partition_supervisor : public base_actor {
         },
         [this](read_more) { read_queue(); }, [this](restart_now m) { restart(m); }, [this](waiting_change& m) { change_waiting(m); },
         [this](check_backlog) { release_held_back(); }, [this](const std::shared_ptr<actor_survey>& s) { add_to(*s); },
-        [this](const suspension_changed& m) { on_suspension(m); }, [this](const evict_suspended& m) { evict(m.of); },
+        [this](lease_request& m) { grant_lease(*std::exchange(m.of, nullptr)); }, [this](const suspension_changed& m) { on_suspension(m); },
+        [this](const evict_suspended& m) { evict(m.of); },
         [this](passivation_tick m) {
           if (m.timer != passivation_timers_) return;
           if (inbox_.state() == inbox::phase::live) receive_parked();
@@ -416,6 +426,8 @@ class partition_supervisor : public base_actor {
 
   void on_exit() override {
     if (!admits_requests_) --shared_.contexts[context_.index].partitions_closed;
+    revoke_lease();
+    if (entity_of_lines_) caf::anon_send_exit(std::exchange(entity_of_lines_, nullptr), caf::exit_reason::kill);
     entities_.kill_all();
     stash_.clear();
     held_back_.clear();
@@ -432,7 +444,19 @@ class partition_supervisor : public base_actor {
     survey.add(std::move(part));
   }
 
+  void grant_lease(line_batch& to) {
+    revoke_lease();
+    if (!admits_requests_ || suspension_ || !entities_.passivate_all()) return;
+    if (!entity_of_lines_ || entity_of_lines_->getf(caf::abstract_actor::is_terminated_flag))
+      entity_of_lines_ = home_system().spawn<entity, caf::lazy_init + caf::hidden>(shared_.entities, context_.index);
+    to.leases[guard_.where.partition] = lease_ = std::make_shared<partition_lease>(guard_, entity_of_lines_);
+  }
+  void revoke_lease() {
+    if (lease_) std::exchange(lease_, nullptr)->revoke();
+  }
+
   void on_suspension(const suspension_changed& m) {
+    revoke_lease();
     suspension_ = m.now;
     entities_.clear_cached_keys();
     for (auto& d : std::exchange(suspended_, {})) forward(std::move(d));
@@ -562,6 +586,7 @@ class partition_supervisor : public base_actor {
 
   void forward(delivery_ptr d) {
     assert_that(admits_requests_ || d->is_durable(), "requests and asks wait until the first barrier");
+    revoke_lease();
     if (is_idle_) schedule_passivation(passivation_interval);
     if (d->returns > 0 || d->attempts > 0) shared_.entities.spans.mark(mark_kind::redelivery, *d);
     std::uint64_t id = 0;
@@ -719,6 +744,8 @@ class partition_supervisor : public base_actor {
   // For each aggregate that is fenced after a loss of data, the messages that wait until an operator has settled the inconsistency.
   std::map<std::uint64_t, std::vector<delivery_ptr>> fenced_;
   active_entities entities_;
+  std::shared_ptr<partition_lease> lease_;
+  caf::actor entity_of_lines_;
   // For each aggregate, the number of its most recently scheduled restart.
   std::map<std::uint64_t, std::uint64_t> restarts_;
   std::uint64_t restarts_scheduled_ = 0;

@@ -85,8 +85,8 @@ step_recorder::status step_recorder::commit(const delivery_ptr& d, accepted step
   const bool may_be_awaited =
       d->is_external_fact() || (d->is_durable() && e_.steps().satisfies(e_.declaration().is_pending, e_.state.fields));
   built.request.guard = e_.identity.guard;
-  built.request.deferrable = d->is_durable() && (!may_be_awaited || wakes_pending_aggregate(*built.request.record));
-  respond_when_durable(built.request, d, built.after, std::move(o.answer));
+  built.request.deferrable = e_.decides_lines || (d->is_durable() && (!may_be_awaited || wakes_pending_aggregate(*built.request.record)));
+  if (!e_.decides_lines) respond_when_durable(built.request, d, built.after, std::move(o.answer));
   const auto committed = shared_.transactions.commit(with, built);
   if (committed.is != transaction_manager::commit_result::status::appended) return status::outdated;
   note_appended(*d, committed.coordinator, committed.last_sequence);
@@ -251,6 +251,7 @@ void step_recorder::send_rejection_to_sender(delivery& d, const rejection_handle
 }
 
 void step_recorder::reject(const delivery_ptr& d, rejection why) {
+  if (e_.decides_lines) return;  // the line stays undecided, and is rejected by its aggregate's own actor
   if (d->is<delivery::message>() && d->from.id != 0)
     if (const auto* const handler = shared_.system.contexts[d->from.context].rejection_handler_of(d->payload.type()))
       return send_rejection_to_sender(*d, *handler, why);

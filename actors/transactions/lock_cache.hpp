@@ -33,7 +33,7 @@ class lock_cache {
  private:
   void uncharge(aggregate_lock& lock) REQUIRES(mutex_);
 
-  mutex mutex_;
+  adaptive_mutex mutex_;
   std::deque<lock_ptr> locks_ GUARDED_BY(mutex_);  // the first lock is the next candidate for removal
   std::size_t bytes_ GUARDED_BY(mutex_) = 0;       // the sum of the locks' cached_bytes
   std::atomic<bool> was_used_{false};              // whether keep() was called since the last drop_if_idle()

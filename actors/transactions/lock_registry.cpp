@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/values/memory_bytes.hpp"
 #include "storage/layout/layout.hpp"
 
 namespace crema::actors {
@@ -24,6 +25,34 @@ lock_ptr lock_registry::find(const storage::address& a) {
   const lock_guard table(mutex_);
   const auto at = locks_.find(a);
   return at == locks_.end() ? nullptr : at->second.lock();
+}
+
+std::vector<lock_ptr> lock_registry::find_all(std::span<const ask_batch::entry> asks) {
+  std::vector<const std::weak_ptr<aggregate_lock>*> entries(asks.size());
+  std::vector<lock_ptr> found(asks.size());
+  {
+    // Two loops, because an atomic instruction would wait for the cache misses of each lookup.
+    const lock_guard table(mutex_);
+    for (std::size_t i = 0; i < asks.size(); ++i)
+      if (const auto at = locks_.find(asks[i].to); at != locks_.end()) entries[i] = &at->second;
+    for (std::size_t i = 0; i < asks.size(); ++i)
+      if (entries[i] != nullptr) found[i] = entries[i]->lock();
+  }
+  constexpr std::size_t cache_line_bytes = 64;
+  for (const auto& lock : found)
+    for (std::size_t at = 0; lock && at < sizeof(aggregate_lock); at += cache_line_bytes)
+      __builtin_prefetch(reinterpret_cast<const char*>(lock.get()) + at, 1);
+  return found;
+}
+
+// Measuring a state reads all its memory, so a state is measured once for each version.
+void lock_registry::keep(const lock_ptr& lock, const aggregate_state& state) {
+  auto bytes = lock->cached_bytes.load(std::memory_order_relaxed);
+  if (bytes == 0 || lock->cached_version.load(std::memory_order_relaxed) != state.version) {
+    bytes = lock_cache::entry_bytes + memory_bytes_of(state.fields);
+    lock->cached_version.store(state.version, std::memory_order_relaxed);
+  }
+  cache_.keep(lock, bytes, shared_.settings.cached_bytes_max);
 }
 
 bool lock_registry::evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::outbox_queue where) {

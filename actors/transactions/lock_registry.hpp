@@ -5,12 +5,13 @@
 #include <cstdint>
 #include <memory>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "actors/dispatch/ask_batch.hpp"
 #include "actors/transactions/lock_cache.hpp"
 #include "actors/transactions/steps/step_builder.hpp"
-#include "core/values/memory_bytes.hpp"
 
 namespace crema::actors {
 
@@ -22,6 +23,9 @@ class lock_registry {
 
   /// Returns the aggregate's lock, or null if it has no lock. If the address has a key, the lock is found by the key instead of the id.
   lock_ptr find(const storage::address& a);
+  /// Applies find() to the receivers of these asks, and begins to fetch the locks into the processor's cache. The cache misses of a whole
+  /// batch then overlap.
+  std::vector<lock_ptr> find_all(std::span<const ask_batch::entry> asks);
   /// Whether any context declares that it sends asks to the context `context`. If so, each aggregate of `context` has a lock whenever its
   /// state is in memory. So if such an aggregate has no lock, the store has its latest state, and any entity may load that state to decide
   /// a batch of asks.
@@ -36,9 +40,7 @@ class lock_registry {
   std::vector<lock_ptr> all();
 
   /// Keeps the lock in the shard's cache, which holds up to runtime_settings::cached_bytes_max. `state` is the aggregate's latest state.
-  void keep(const lock_ptr& lock, const aggregate_state& state) {
-    cache_.keep(lock, lock_cache::entry_bytes + memory_bytes_of(state.fields), shared_.settings.cached_bytes_max);
-  }
+  void keep(const lock_ptr& lock, const aggregate_state& state);
   /// Empties the cache if it has not been used for the time runtime_settings::idle. Call this periodically.
   void drop_idle_cache() { cache_.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count()); }
   /// Drops from the cache those of `aggregates` (pairs of context and id) that belong to the partition `where`. Returns false if one of
@@ -63,7 +65,7 @@ class lock_registry {
   const step_dependencies& shared_;
   std::vector<std::uint8_t> is_asked_;  // by context
   std::atomic<std::uint64_t> evictions_{0};
-  mutex mutex_;
+  adaptive_mutex mutex_;
   boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_ GUARDED_BY(mutex_);
   // Declared after locks_, so that it is destroyed first: a lock removes itself from locks_ when it is destroyed.
   lock_cache cache_;

@@ -125,6 +125,17 @@ void transaction_manager::set_loaded_state(aggregate_lock& lock, const aggregate
   lock.is_loaded = true;
 }
 
+void transaction_manager::prefetch_states(std::span<const lock_ptr> of) {
+  if (of.size() < 2) return;
+  const lock_guard held(mutex_);
+  for (const auto& lock : of)
+    if (lock)
+      if (const auto* const state = static_cast<const char*>(lock->committed.fields.data())) {
+        __builtin_prefetch(state - 1, 1);  // the count of its owners precedes it
+        __builtin_prefetch(state + 63);
+      }
+}
+
 kernel::lock_view transaction_manager::snapshot(const aggregate_lock& lock, const transaction* own, aggregate_state& state) {
   assert_that(lock.is_loaded, "an entity loads a lock before it looks at it");
   const lock_guard held(mutex_);
@@ -200,6 +211,7 @@ transaction_manager::commit_result transaction_manager::commit(const commit_requ
     const auto& lock = what.lock;
     auto& r = *own.request.record;
     if (of && !of->is_open()) return {outdated};
+    if (what.latched_by != nullptr && !lock->latch.is_held_by(what.latched_by)) return {outdated};
     if (what.has_unprepared_steps && !kernel::lock_table::are_exact(*of)) return {inexact};
     if (has_locked_ranges(r.subject.context) && !shard.locks.ranges.searchers_of(r.subject, own, of.get()).empty()) return {outdated};
     if (lock && (lock->added != what.seen.added || !own.before.is_same(lock->committed))) return {outdated};

@@ -111,6 +111,8 @@ class transaction_manager {
   /// Sets the lock's committed state, unless it is already loaded. The caller must have obtained the lock before it read `committed` from
   /// the store; otherwise that state could be stale.
   void set_loaded_state(aggregate_lock& lock, const aggregate_state& committed);
+  /// Begins to fetch the states into the processor's cache. A lock may be null.
+  void prefetch_states(std::span<const lock_ptr> of);
   /// Returns a snapshot of the lock as the transaction `own` sees it. `own` may be null, and the lock's state must be loaded. Sets `state`
   /// to the committed state, with the final steps of `own` applied if no other transaction has intents here.
   kernel::lock_view snapshot(const aggregate_lock& lock, const transaction* own, aggregate_state& state);
@@ -127,7 +129,8 @@ class transaction_manager {
     const lock_ptr& lock;       ///< null if the aggregate has no lock
     const kernel::lock_view& seen;
     bool has_unprepared_steps = false;
-    kernel::lookup_set* unlocked_lookups = nullptr;  ///< the lookups of a command without a transaction
+    kernel::lookup_set* unlocked_lookups = nullptr;       ///< the lookups of a command without a transaction
+    kernel::decision_latch::holder latched_by = nullptr;  ///< set if the entity is not the aggregate's own, and so may lose the latch
   };
   struct commit_result {
     enum class status : std::uint8_t {
@@ -194,7 +197,7 @@ class transaction_manager {
   std::atomic<std::uint64_t> last_number_{0};
   std::vector<telemetry::counter> waits_;  // counts the waits in each context
   const telemetry::counter repeats_, deadlocks_, dropped_, refuted_overlaps_;
-  alignas(64) mutex mutex_;  // guards kernel_, each transaction and each aggregate_lock
+  alignas(64) adaptive_mutex mutex_;  // guards kernel_, each transaction and each aggregate_lock
   kernel::protocol kernel_;
 };
 

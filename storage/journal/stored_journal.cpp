@@ -44,15 +44,19 @@ constexpr std::size_t entropy_coded_from_bytes = 8U << 10U;
 }
 
 // Returns the compressed block, beginning with the byte `zstd`. Returns an empty string if compression does not save space.
-std::string packed(std::string_view records) {
+// `has_text` says whether the previous block needed entropy coding, and is updated. Such blocks come in series, as in an import, so the
+// fast attempt is skipped until a block shrinks so much that it may be of another kind.
+std::string packed(std::string_view records, bool& has_text) {
   // Each thread reuses one zstd context, because a context is larger than the data that it compresses and would be costly to allocate.
   thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> packer(ZSTD_createCCtx(), &ZSTD_freeCCtx);
   std::string out(1 + ZSTD_compressBound(records.size()), zstd);
   const auto pack = [&](int level) {
     return ZSTD_compressCCtx(packer.get(), out.data() + 1, out.size() - 1, records.data(), records.size(), level);
   };
-  auto size = pack(records_level);
-  if (records.size() >= entropy_coded_from_bytes && size > records.size() * 3 / 5) size = pack(text_level);
+  const bool is_large = records.size() >= entropy_coded_from_bytes, expects_text = is_large && has_text;
+  auto size = pack(expects_text ? text_level : records_level);
+  if (is_large) has_text = size > records.size() * (expects_text ? 2 : 3) / 5;
+  if (is_large && has_text && !expects_text) size = pack(text_level);
   if (ZSTD_isError(size) != 0U || size >= records.size()) return {};
   out.resize(1 + size);
   return out;
@@ -159,7 +163,7 @@ void block_builder::add(const raw_record& r) {
 
 std::string block_builder::finish() {
   const auto records = records_.view();
-  auto out = records.size() >= packed_from_bytes ? packed(records) : std::string();
+  auto out = records.size() >= packed_from_bytes ? packed(records, has_text_) : std::string();
   if (out.empty()) out.append(1, plain).append(records);
   records_.clear();
   return out;

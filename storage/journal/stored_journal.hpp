@@ -51,6 +51,7 @@ class block_builder {
  private:
   wire::writer records_;
   std::uint64_t first_ = 0, last_ = 0;
+  bool has_text_ = false;  // whether the last large block needed entropy coding
 };
 
 /// The records of one block, in log order.

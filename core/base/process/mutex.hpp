@@ -6,6 +6,8 @@
 // checked.
 #pragma once
 
+#include <pthread.h>
+
 #include <mutex>
 #include <shared_mutex>
 
@@ -30,6 +32,12 @@ class CREMA_THREAD_SAFETY(capability("mutex")) mutex : public std::mutex {
   /// Tells Clang's thread safety analysis that this mutex is locked. Use it in a lambda that a template calls under the lock. Such a lambda
   /// cannot be marked REQUIRES, because the template does not know the mutex.
   void assume_held() const CREMA_THREAD_SAFETY(assert_capability(this)) {}
+};
+
+/// Spins briefly before it sleeps. Use it if all workers take the mutex often, and hold it for less time than a wake-up takes.
+class CREMA_THREAD_SAFETY(capability("mutex")) adaptive_mutex : public mutex {
+ public:
+  adaptive_mutex() noexcept { *native_handle() = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP; }
 };
 
 class CREMA_THREAD_SAFETY(capability("mutex")) shared_mutex : public std::shared_mutex {};

@@ -145,7 +145,7 @@ class worker_pool {
 
   static constinit inline thread_local worker* current = nullptr;
 
-  mutable mutex mutex_;
+  mutable adaptive_mutex mutex_;
   std::deque<subpool> subpools_ GUARDED_BY(mutex_);  // indexed by group; the first is the shared subpool
   subpool& shared_;
   std::list<worker> workers_ GUARDED_BY(mutex_);
