@@ -46,6 +46,7 @@
 #include "recovery/protocol/shard_recovery.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/projection.hpp"
@@ -404,6 +405,7 @@ void shard::execute(command_request r, response_handler on_answer) {
   on_answer = after_copying(r.context, std::move(on_answer), r.time_limit);
   if (r.idempotency) {
     const auto key = *r.idempotency;
+    assert_that(!key.is_of_import, "the lines of an import go through import_lines(), which skips those that are done");
     if (!keys_->enter(key, on_answer)) return;
     on_answer = [this, key, first = std::move(on_answer)](command_response a) {
       const auto others = keys_->leave(key);

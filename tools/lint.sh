@@ -50,13 +50,15 @@ check_ruff() { "$tools/python/bin/ruff" check --quiet "$@"; }
 check_ruff_format() { "$tools/python/bin/ruff" format --quiet --diff "$@"; }
 check_shellcheck() { "$tools/python/bin/shellcheck" "$@"; }
 
-# One run for each file, because scripts in different folders may have the same module name.
+# One run for each file, because scripts in different folders may have the same module name. New code may call the exempt files, whose
+# functions have no annotations.
 check_mypy() {
   local file libraries status=0
   for file; do
     libraries=$tools/python
     [[ $file != examples/polyglot/* ]] || { examples/polyglot/install.sh && libraries=$source_dir/build/polyglot; }
-    "$tools/python/bin/mypy" --python-executable="$libraries/bin/python" --strict --follow-imports=silent --no-error-summary --cache-dir="$tools/mypy" "$file" || status=1
+    MYPYPATH=tests/support "$tools/python/bin/mypy" --python-executable="$libraries/bin/python" --strict --allow-untyped-calls \
+      --follow-imports=silent --no-error-summary --cache-dir="$tools/mypy" "$file" || status=1
   done
   return "$status"
 }

@@ -70,13 +70,20 @@ void entity::on_exit() {
 // Called when the watchdog has given up on a step that does not return. The step may still be running on its thread, so the command and the
 // replies that it reads must not be freed.
 void entity::on_abandoned(const std::string& report) {
-  if (lines_ != nullptr) {  // the line is sent again as a request, which then meets the quarantine of its step
-    if (const auto lost = std::exchange(lines_->current, {}).line) lost->acknowledged = true;
+  const auto taken_from = [](delivery& running) {
+    auto taken = std::make_shared<delivery>(std::move(running));
+    running.payload = taken->payload;
+    running.acknowledged = true;
+    return taken;
+  };
+  if (lines_ != nullptr) {  // the line goes on as a request, which then meets the quarantine of its step
+    if (auto& left = lines_->current; left.line) {
+      left = {taken_from(*left.line), e_.lock};
+      left.line->acknowledged = true;
+    }
     return lines_->end();
   }
-  auto d = std::make_shared<delivery>(std::move(*e_.current));
-  e_.current->payload = d->payload;
-  e_.current->acknowledged = true;
+  auto d = taken_from(*e_.current);
   thread_share_.release();
   if (deciding_ != nullptr && *deciding_) (*deciding_)->abort();
   e_.record_handled(*d, true, "the handler did not return");

@@ -1,6 +1,5 @@
 // A request that records its failure (recording_if_rejected) does so once for each idempotency key or import line.
 #include <crema/system_builder.hpp>
-#include "core/import/line_id.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::recorded_failures_test {
@@ -32,36 +31,40 @@ result<outcome> decide(const booking&, const reserve&, const given& g) {
 
 system_declaration theater() {
   system_builder s("theater");
-  s.context<booking>("booking", "booking", "bookings").handles<reserve>().records<noted>().asks<hold>();
+  s.context<booking>("booking", "booking", "bookings").handles<reserve>().records<noted>().asks<hold>().on_create<reserve>();
   s.context<seat>("seat", "seat", "seats").handles<hold>().records<held>();
   return std::move(s).build();
 }
 
 TEST_CASE("recorded failures: the retries of a key or an import line record one failure, also after a restore, and can still succeed") {
   stepped_shards n(theater(), {}, GENERATE(layouts()));
-  const auto key = GENERATE(idempotency_key{{0, 1}, 1}, line_id{7, 256}.to_key("a line"));
-  const auto attempt = [&](const idempotency_key& with) {
+  const bool is_import = GENERATE(false, true);
+  const auto attempt = [&](std::uint8_t key) {
     n.wait(1s);
-    const auto sent = n.shard_of("booking").send("booking", {}, reserve{}, with);
+    auto& shard = n.shard_of("booking");
+    std::optional<bool> succeeded;
+    const line_run line{key, {{256, R"({"command":"reserve"})"}}, patience};
+    if (is_import) shard.node().import_lines(line, [&](const run_outcome& o) { succeeded = !o.rejected; });
+    const auto sent = is_import ? nullptr : shard.send("booking", {}, reserve{}, idempotency_key{{0, key}, 1});
     n.wait(1s);
-    REQUIRE(sent->done());
-    return sent->ok();
+    if (sent && sent->done()) succeeded = sent->ok();
+    return succeeded.value();
   };
   const auto count = [&](const std::string& text) {
     return std::ranges::count_if(n.rows<booking>("booking"), [&](const auto& row) { return row.second.mark == text; });
   };
   is_sold_out = true;
-  CHECK_FALSE(attempt(key));
-  CHECK_FALSE(attempt(key));
+  CHECK_FALSE(attempt(1));
+  CHECK_FALSE(attempt(1));
   n.crash();
-  CHECK_FALSE(attempt(key));
+  CHECK_FALSE(attempt(1));
   n.restore(n.size());
-  CHECK_FALSE(attempt(key));
+  CHECK_FALSE(attempt(1));
   CHECK(count("failed") == 1);
-  CHECK_FALSE(attempt({{0, 2}, 1}));
+  CHECK_FALSE(attempt(2));
   CHECK(count("failed") == 2);
   is_sold_out = false;
-  CHECK((attempt(key) && attempt(key)));
+  CHECK((attempt(1) && attempt(1)));
   CHECK(count("booked") == 1);
   n.verify();
 }

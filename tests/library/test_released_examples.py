@@ -1,4 +1,4 @@
-"""The examples of version 0.1 work with today's installation, after the upgrade steps of the changelog (docs/reference/compatibility.md)."""
+"""The examples of version 0.1 work with this release, after the upgrade steps of the changelog (docs/reference/compatibility.md)."""
 
 import pathlib
 

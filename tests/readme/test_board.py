@@ -9,7 +9,9 @@ from samples import SYSTEMS
 
 
 def test_the_documented_board_is_current():
-    assert f"```mermaid\n{run_ok('board').stdout}```" in (REPOSITORY / "docs/explanation/spring-and-kafka.md").read_text(), "paste the output of: crema board"
+    assert f"```mermaid\n{run_ok('board').stdout}```" in (REPOSITORY / "docs/explanation/spring-and-kafka.md").read_text(), (
+        "paste the output of: crema board"
+    )
 
 
 @pytest.mark.parametrize("system", [name for name in SYSTEMS if name != "cafe"])

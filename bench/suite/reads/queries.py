@@ -36,7 +36,9 @@ QUERIES = [
         highest=90_000,
     ),
     Query("a page of 1,000", "/orders?id[gte]=:n&sort=id&size=1000", "SELECT * FROM orders WHERE id >= :n ORDER BY id LIMIT 1000", 100, 1),
-    Query("the top 20 without an index", "/orders?sort=qty,desc&size=20", "SELECT * FROM orders ORDER BY qty DESC, id DESC LIMIT 20", 6, 0.5),
+    Query(
+        "the top 20 without an index", "/orders?sort=qty,desc&size=20", "SELECT * FROM orders ORDER BY qty DESC, id DESC LIMIT 20", 6, 0.5
+    ),
     Query(
         "totals by group",
         "/orders/totals?groupBy=productName&totals=count(),sum(amt)&size=1000",

@@ -11,8 +11,7 @@ from collections.abc import Sequence
 from typing import Any, Protocol
 
 import crema
-from postgresql import PROGRAMS, Database
-
+from postgresql import Database
 from suite.figures import MeasuredWrongly
 from suite.reads.queries import INDEXES, TABLE, Query
 from suite.servers import processor_s
@@ -104,7 +103,7 @@ class PostgresqlSide:
         indexes = "".join(f"CREATE INDEX ON orders ({columns});" for columns in INDEXES)
         self.database.do(f"SET client_min_messages = warning; DROP TABLE IF EXISTS orders; {TABLE}")
         with open(orders_csv, "rb") as rows:
-            output_of(PROGRAMS / "psql", "-Xq", self.database.url, "-c", "COPY orders FROM STDIN (FORMAT csv, HEADER match)", stdin=rows)
+            output_of("psql", "-Xq", self.database.url, "-c", "COPY orders FROM STDIN (FORMAT csv, HEADER match)", stdin=rows)
         self.database.do(indexes)
         self.database.do("VACUUM (ANALYZE, FREEZE) orders")
         self.database.do("CHECKPOINT")

@@ -1,8 +1,5 @@
 """What a client that exports everything, again and again, costs the orders."""
 
-# mypy: allow-untyped-calls
-# The suite's other modules have no annotations.
-
 import contextlib
 import functools
 import pathlib
@@ -12,7 +9,7 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import crema  # type: ignore[import-not-found]  # bench/run.sh puts tests/support on the path
+import crema
 from suite.bench import Bench
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least
 from suite.layouts import sharded_cluster

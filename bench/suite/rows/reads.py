@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterator
 
 import crema
 from postgresql import Database
-
 from suite import layouts, load
 from suite.bench import Bench
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_most, number
@@ -48,7 +47,9 @@ def client_side(bench: Bench, served: crema.Node) -> Iterator[ClientSide]:
     shutil.copytree(served.data, copy)
     served.start()
     pipe = subprocess.PIPE
-    with running([bench.binary("embedded_reads"), copy], stdin=pipe, stdout=pipe, stderr=subprocess.DEVNULL, text=True, bufsize=1) as program:
+    with running(
+        [bench.binary("embedded_reads"), copy], stdin=pipe, stdout=pipe, stderr=subprocess.DEVNULL, text=True, bufsize=1
+    ) as program:
         yield ClientSide(program)
     shutil.rmtree(copy)
 
@@ -121,12 +122,14 @@ def result_of(bench: Bench, tenth: Measured, whole: Measured) -> RowResult:
     for query in QUERIES:
         few, many = tenth.costs[query.name], whole.costs[query.name]
         for interface in sorted(set(many) - {"PostgreSQL"}, reverse=True):
-            small, large = ([own / other for own, other in zip(costs[interface], costs["PostgreSQL"], strict=True)] for costs in (few, many))
+            small, large = (
+                [own / other for own, other in zip(costs[interface], costs["PostgreSQL"], strict=True)] for costs in (few, many)
+            )
             ratio = Metric(f"{query.name}, {interface} / PostgreSQL", "", large, at_most(query.goal if bench.layout == "process" else 1))
             growth = statistics.median(many[interface]) / statistics.median(few[interface])
             metrics += [ratio, Metric(f"{query.name}, {interface}, growth", "", [growth], at_most(GROWTH_MAX))]
             times = [number(1000 * statistics.median(many[side])) for side in (interface, "PostgreSQL")]
-            spread = f"{number(ratio.median)} ({number(ratio.low)} – {number(ratio.high)})"
+            spread = f"{number(ratio.median)} ({number(ratio.low)} \N{EN DASH} {number(ratio.high)})"
             table.append(f"| {' | '.join([query.name, interface, *times, spread, number(statistics.median(small)), number(growth)])} |")
     for name, small_s, large_s in (
         ("the first batch of a new consumer group", tenth.first_batch_s, whole.first_batch_s),

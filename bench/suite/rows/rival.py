@@ -17,6 +17,7 @@ CUSTOMERS = 10_000
 VARIANTS = ("PostgreSQL without history", "PostgreSQL with history")
 EVENTS_OF_AN_ORDER = 4
 # Every commit is synced, which is the default. No checkpoint occurs during the measurement, whereas Crema's flushes do.
+GOALS = {100: (at_least(1.15), at_least(2)), 1: (at_least(1.2), at_least(1.2))}  # by the number of clients, for each of VARIANTS
 TUNED = {"shared_buffers": "4GB", "wal_buffers": "64MB", "wal_compression": "lz4", "min_wal_size": "4GB", "max_wal_size": "16GB",
          "checkpoint_timeout": "15min", "autovacuum_naptime": "10s", "jit": "off", "plan_cache_mode": "force_generic_plan",
          "track_activities": "off", "update_process_title": "off"}
@@ -73,8 +74,8 @@ def measure(bench):
         orders(own.port, 100)(0, bench.seconds)
         quiet_minute = orders(own.port, 1)(0, bench.scaled(60))
     return RowResult("rival", [
-        *(Metric(f"{n} at a time, orders / {who}", "", [loads[-1].per_second / loads[at].per_second for loads in rounds], goal)
-          for n, rounds, goal in ((100, many, at_least(1.15)), (1, one, at_least(1.2))) for at, who in enumerate(VARIANTS)),
+        *(Metric(f"{n} at a time, orders / {who}", "", [loads[-1].per_second / loads[at].per_second for loads in rounds], GOALS[n][at])
+          for n, rounds in ((100, many), (1, one)) for at, who in enumerate(VARIANTS)),
         Metric("100 at a time, p99 / p50", "", [ours.p99_ms / ours.p50_ms for *_, ours in many], at_most(3)),
         Metric("1 at a time after a burst, maximum latency", "ms", [quiet_minute.max_ms], at_most(20)),
         *(Metric(f"{n} at a time, {who}", "/s", [loads[at].per_second for loads in rounds])

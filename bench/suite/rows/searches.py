@@ -1,13 +1,10 @@
 """What the size of a collection costs a command that checks a unique value, or whose rule searches."""
 
-# mypy: allow-untyped-calls
-# The suite's other modules have no annotations.
-
 import contextlib
 import functools
 from collections.abc import Callable
 
-import crema  # type: ignore[import-not-found]  # bench/run.sh puts tests/support on the path
+import crema
 from suite.bench import Bench
 from suite.figures import Metric, RowResult, at_most
 from suite.load import Load

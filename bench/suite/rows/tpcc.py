@@ -19,7 +19,7 @@ TITLES = {"new_order": "New-Order", "payment": "Payment", "order_status": "Order
 RATE, COST = "New-Orders a second", "a transaction of the mix, processor µs"
 GOALS = {  # against READ COMMITTED
     "process": {RATE: at_least(2.5), COST: at_most(0.4), "Stock-Level alone, processor µs": at_most(1),
-                "load, processor s": at_most(2), "disk after the load, MiB": at_most(1.3)},
+                "load, processor s": at_most(1.5), "disk after the load, MiB": at_most(1.3)},
     "cluster": {COST: at_most(1)},
 }
 

@@ -68,7 +68,7 @@ TEST_CASE("row sorter: given any rows and any order, then it keeps the first row
 }
 
 TEST_CASE("row sorter: given sort keys that exceed its memory, then it keeps fewer rows, unless these are needed") {
-  constexpr std::size_t text_bytes = 1U << 20U, fitting = row_sorter::bytes_max / text_bytes - 1, count = 100;
+  static constexpr std::size_t text_bytes = 1U << 20U, fitting = row_sorter::bytes_max / text_bytes - 1, count = 100;
   const auto needed = GENERATE(std::size_t{1}, fitting, fitting + 1);
   row_sorter sorted(row_order({{1, false}}), needed, count);
   const auto long_row = value::of(compose<sample>(sample_facts{.text = std::string(text_bytes, 'a')}));
