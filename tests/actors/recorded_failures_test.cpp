@@ -43,7 +43,7 @@ TEST_CASE("recorded failures: the retries of a key or an import line record one 
     n.wait(1s);
     auto& shard = n.shard_of("booking");
     std::optional<bool> succeeded;
-    const line_run line{key, {{256, R"({"command":"reserve"})"}}, patience};
+    const line_run line{key, {{256, R"({"command":"reserve"})"}}, 10s};
     if (is_import) shard.node().import_lines(line, [&](const run_outcome& o) { succeeded = !o.rejected; });
     const auto sent = is_import ? nullptr : shard.send("booking", {}, reserve{}, idempotency_key{{0, key}, 1});
     n.wait(1s);
