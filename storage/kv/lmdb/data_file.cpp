@@ -1,5 +1,6 @@
 #include "storage/kv/lmdb/data_file.hpp"
 
+#include <endian.h>
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 #include <cerrno>
 #include <cinttypes>
 #include <cstdio>
+#include <cstring>
 #include <exception>
 #include <fstream>
 #include <string>
@@ -48,14 +50,11 @@ std::string advice(storage_errc code) {
   return "";
 }
 
-using check_of_value = std::array<char, check_bytes>;
-
-check_of_value check_of(table t, std::string_view key, std::string_view value) noexcept {
+// In the byte order of the file.
+std::uint32_t check_of(table t, std::string_view key, std::string_view value) noexcept {
   const auto place = XXH3_64bits_withSeed(key.data(), key.size(), static_cast<XXH64_hash_t>(t));
-  const auto hash = XXH3_64bits(value.data(), value.size()) ^ (place * 0x9E3779B97F4A7C15ULL);
-  check_of_value bytes;
-  for (std::size_t i = 0; i < check_bytes; ++i) bytes[i] = static_cast<char>(hash >> (8 * i));
-  return bytes;
+  static_assert(check_bytes == sizeof(std::uint32_t));
+  return htole32(static_cast<std::uint32_t>(XXH3_64bits(value.data(), value.size()) ^ (place * 0x9E3779B97F4A7C15ULL)));
 }
 
 [[noreturn]] void reject_value(table t, const std::string& entry, const char* why) {
@@ -219,14 +218,15 @@ std::string corruption_message(table t, const std::string& what, const std::stri
 
 void append_check(table t, std::string_view key, std::string_view value, std::string& out) {
   const auto check = check_of(t, key, value);
-  out.assign(value).append(check.data(), check.size());
+  out.assign(value).append(reinterpret_cast<const char*>(&check), check_bytes);
 }
 
 std::string_view checked_value(table t, std::string_view key, std::string_view stored, entry_namer name_entry) {
   if (stored.size() < check_bytes) reject_value(t, name_entry(t, key), "it is too short");
   const auto value = stored.substr(0, stored.size() - check_bytes);
-  const auto check = check_of(t, key, value);
-  if (std::memcmp(value.end(), check.data(), check.size()) != 0) reject_value(t, name_entry(t, key), "it does not match its checksum");
+  std::uint32_t check = 0;
+  std::memcpy(&check, value.end(), check_bytes);
+  if (check != check_of(t, key, value)) reject_value(t, name_entry(t, key), "it does not match its checksum");
   return value;
 }
 

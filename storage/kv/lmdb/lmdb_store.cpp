@@ -92,6 +92,14 @@ class lmdb_cursor : public cursor {
  protected:
   enum class place { before_first, on_entry, at_end };
 
+  // Rows that were appended in order lie in consecutive pages, and the processor does not prefetch across a page by itself. A wrong guess
+  // is harmless, because a prefetch never faults.
+  static void prefetch_from_next_page(const void* entry, bool backwards) noexcept {
+    constexpr std::ptrdiff_t page_bytes = 4096, line_bytes = 64;
+    const auto* const ahead = static_cast<const char*>(entry) + (backwards ? -page_bytes : page_bytes);
+    __builtin_prefetch(ahead);
+    __builtin_prefetch(ahead + line_bytes);
+  }
   std::string_view stored() const noexcept { return to_view(value_); }
   std::string_view checked(std::string_view key, std::string_view stored) const { return checked_in(env_, table_, key, stored); }
   bool arrive(MDB_cursor_op op, place otherwise) {
@@ -99,6 +107,7 @@ class lmdb_cursor : public cursor {
     place_ = otherwise;
     if (!finds(env_, "advance a cursor", [&] { return mdb_cursor_get(cursor_, &key_, &value_, op); })) return false;
     place_ = place::on_entry;
+    if (op == MDB_NEXT || op == MDB_PREV) prefetch_from_next_page(key_.mv_data, op == MDB_PREV);
     return true;
   }
   void close() noexcept {
