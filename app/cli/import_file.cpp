@@ -166,11 +166,14 @@ class file_import {
 
   int send() {
     std::string batch;
-    std::uint64_t first = 0, commands = 0, done = 0;
+    std::uint64_t first = 0, commands = 0, new_commands = 0, done = 0;
     const auto flush = [&] {
-      if (commands > 0) send_batch(first, batch);
+      // Another copy of this import may have imported some of the lines meanwhile.
+      const auto own = commands > 0 ? std::min(new_commands, send_batch(first, batch).value_or(new_commands)) : 0;
+      done += own;
+      done_before_ += new_commands - own;
       batch.clear();
-      commands = 0;
+      commands = new_commands = 0;
       progress_.advance("Importing", done_before_ + done, total_, "lines");
     };
     flush();
@@ -182,7 +185,7 @@ class file_import {
       if (batch.empty()) first = line.number;
       batch.append(text).push_back('\n');  // a skipped line is sent empty, so that the following lines keep their numbers
       if (!text.empty()) ++commands;
-      if (status == finished_lines::status::unknown) ++done;
+      if (status == finished_lines::status::unknown) ++new_commands;
     }
     flush();
     progress_.clear();
@@ -217,13 +220,15 @@ class file_import {
     node_.out << '\n';
   }
 
-  // The node skips lines that it has already imported, so it is safe to send a batch again when its outcome is uncertain.
-  void send_batch(std::uint64_t first, const std::string& lines) {
+  // The node skips lines that it has already imported, so it is safe to send a batch again when its outcome is uncertain. Returns
+  // the number of lines that the node has imported. After a retry, that number is unknown.
+  std::optional<std::uint64_t> send_batch(std::uint64_t first, const std::string& lines) {
     auto pause = pause_min;
-    for (auto give_up_at = clock_.now() + retry_time_limit;; pause = std::min(2 * pause, pause_max)) {
+    bool is_retry = false;
+    for (auto give_up_at = clock_.now() + retry_time_limit;; pause = std::min(2 * pause, pause_max), is_retry = true) {
       const auto outcome = post(first, lines);
       const auto& stopped = member_at(outcome, "stopped");
-      if (stopped.is_null()) return;
+      if (stopped.is_null()) return is_retry ? std::nullopt : std::optional(outcome.value("imported", std::uint64_t{0}));
       const auto why = describe(stopped.at("line").get<std::uint64_t>(), text_at(stopped, "detail", long_text));
       if (member_at(stopped, "retryable") != true)
         throw command_failed(why + "\nAll earlier lines are imported, and perhaps some later ones. Correct this line, or make it empty" +
@@ -241,7 +246,7 @@ class file_import {
   nlohmann::json post(std::uint64_t first, const std::string& lines) const try {
     auto r = node_.request("POST", target_ + "/lines?firstLine=" + std::to_string(first), lines, batch_time_limit);
     r.content_type = "application/octet-stream";
-    const auto answer = node_.send(std::move(r));
+    const auto answer = node_.send(std::move(r), nullptr, remote::repeating::is_safe);
     if (answer.status != 429 && answer.status != 503) return node_.document_of(answer);
     return {{"stopped", {{"line", first}, {"detail", text_at(json_or_discarded(answer.body), "detail", long_text)}, {"retryable", true}}}};
   } catch (const unreachable& e) { throw unreachable(e.what() + std::string("\n") + how_to_resume); }

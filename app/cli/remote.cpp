@@ -206,10 +206,10 @@ outbound::request remote::request(const char* method, const std::string& target,
   return r;
 }
 
-outbound::response remote::send(outbound::request r, const std::function<void(std::string_view)>& on_chunk) const {
+outbound::response remote::send(outbound::request r, const std::function<void(std::string_view)>& on_chunk, repeating again) const {
   std::string body;
   unsigned status_of_body = 0;  // a redirect may have a body too, which must be discarded
-  const bool changes = r.method != "GET";
+  const bool is_unsafe_to_repeat = r.method != "GET" && again != repeating::is_safe;
   missing_shards_.clear();
   if (!r.on_header)
     r.on_header = [this](std::string_view name, std::string_view value) {
@@ -226,8 +226,9 @@ outbound::response remote::send(outbound::request r, const std::function<void(st
     throw unreachable(with_program_name("No crema node responds at ") + url_ + " (" + a.failure_reason +
                       with_program_name("). Start one with: crema serve"));
   if (!a.failure_reason.empty())
-    throw unreachable("The connection to " + url_ + " closed before the response was complete (" + a.failure_reason + ")" +
-                      (changes && a.sent ? ". The command may have been executed: check its effect before you repeat it." : ""));
+    throw unreachable(
+        "The connection to " + url_ + " closed before the response was complete (" + a.failure_reason + ")" +
+        (is_unsafe_to_repeat && a.sent ? ". The command may have been executed: check its effect before you repeat it." : ""));
   if (a.status == status_of_body) a.body = std::move(body);
   return a;
 }

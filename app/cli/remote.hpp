@@ -50,9 +50,12 @@ class remote {
   /// 0, only connecting has a time limit.
   outbound::request request(const char* method, const std::string& target, std::string body = {},
                             std::chrono::seconds time_limit = std::chrono::seconds(30)) const;
+  /// Whether a user may repeat a request whose response was lost.
+  enum class repeating : std::uint8_t { as_its_method_says, is_safe };
   /// Sends the request, and waits for the response. If `on_chunk` is set, it receives the body of a successful response piece by piece, as
   /// it arrives. Its exceptions propagate to the caller.
-  outbound::response send(outbound::request r, const std::function<void(std::string_view)>& on_chunk = nullptr) const;
+  outbound::response send(outbound::request r, const std::function<void(std::string_view)>& on_chunk = nullptr,
+                          repeating again = repeating::as_its_method_says) const;
   /// Throws command_failed with the status and the node's reason. After a 401, the message tells the user to supply `credential`.
   [[noreturn]] void fail(const outbound::response& a,
                          const std::string& credential = "an operator's token or the node's http.managementToken") const;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include <crema/text.hpp>
+#include "core/base/text/text.hpp"
 
 namespace crema {
 
@@ -133,8 +134,12 @@ result<parsed_json> parse_json(std::string_view text, std::size_t depth_max) {
   auto parsed = text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0;
   parsed += parser.write_some(false, text.data() + parsed, text.size() - parsed, error);
   if (auto& fault = parser.handler().fault()) return std::move(*fault);
-  if (error || parsed < text.size())
-    return rejection{rejection_kind::malformed, "The body is not JSON in UTF-8: error at byte " + std::to_string(parsed + 1) + ".", {}};
+  if (error || parsed < text.size()) {
+    const auto* const why = !is_utf8(text)                            ? "The body is not JSON in UTF-8: error at byte "
+                            : error == boost::json::error::incomplete ? "The body is not JSON: it ends too early, at byte "
+                                                                      : "The body is not JSON: syntax error at byte ";
+    return rejection{rejection_kind::malformed, why + std::to_string(parsed + 1) + ".", {}};
+  }
   return std::move(parser.handler().document());
 }
 

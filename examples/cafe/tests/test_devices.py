@@ -125,6 +125,7 @@ def test_a_revocation_ends_what_the_device_has_issued_and_a_sign_out_ends_only_i
 def test_an_owner_who_has_lost_every_device_gets_back_in(make_node):
     node = make_node(DEVICES)
     joined(node, owner_link(node))
+    barrier(node)  # the sign-in revokes the owner's open links, and must not find the next one
     node.settings["security.ownerLink"] = "true"
     assert statuses(joined(node.restart(), owner_link(node, 1))) == ["Active", "Active"]
 

@@ -76,6 +76,17 @@ TEST_CASE("import file: given a busy node, then the same batch is repeated after
   CHECK(std::ranges::count(requests, requests.at(2)) == 6);
 }
 
+TEST_CASE("import file: given a copy of the import that was faster, then its lines are not counted again") {
+  scripted_import all(3, {ok(R"({"imported":1,"skipped":2})")});
+  CHECK(all.run() == 0);
+  CHECK(all.out.str() == "The import 'old.jsonl' is complete. Lines imported: 1. Lines that were imported before: 2.\n");
+}
+
+TEST_CASE("import file: given a lost response, then the only advice is to repeat the command") {
+  scripted_import all(3, {""});
+  CHECK_THROWS_WITH(all.run(), Contains("Repeat the command to resume") && !Contains("check its effect"));
+}
+
 TEST_CASE("import file: given no progress for a minute, then it gives up, and says how to resume") {
   std::vector responses(80, busy());
   const bool has_progress = GENERATE(false, true);

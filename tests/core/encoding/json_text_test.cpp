@@ -53,10 +53,11 @@ TEST_CASE("json text: a member that is named twice is rejected by its name, at a
 
 TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers are rejected") {
   for (const auto* wrong : {"", "{", "{}}", "{'a':1}", R"({"a":01})", R"({"a":1.})", R"({"a":+1})", R"({"a":.5})", R"({"a":NaN})",
-                            "{\"a\":\"\xff\"}", R"({"a":1,})", R"({"a" 1})", "// no\n{}"}) {
+                            R"({"a":1,})", R"({"a" 1})", "// no\n{}"}) {
     INFO(wrong);
-    CHECK(rejected(wrong).detail.find("is not JSON in UTF-8: error at byte") != std::string::npos);
+    CHECK(rejected(wrong).detail.starts_with("The body is not JSON: "));
   }
+  CHECK(rejected("{\"a\":\"\xff\"}").detail == "The body is not JSON in UTF-8: error at byte 7.");
   CHECK(parse_json(std::string(8, '[') + std::string(8, ']'), 8).ok());
   CHECK(rejected(std::string(9, '[') + std::string(9, ']')).detail == "The body is nested more than 8 deep.");
   CHECK(rejected(std::string(100'000, '[')).detail == "The body is nested more than 8 deep.");
@@ -64,8 +65,8 @@ TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers a
 }
 
 TEST_CASE("json text: a zero byte does not end the text, and an error names its byte") {
-  CHECK(rejected(std::string_view("{}\0{", 4)).detail == "The body is not JSON in UTF-8: error at byte 3.");
-  CHECK(rejected(R"({"a":"b)").detail == "The body is not JSON in UTF-8: error at byte 8.");
+  CHECK(rejected(std::string_view("{}\0{", 4)).detail == "The body is not JSON: syntax error at byte 3.");
+  CHECK(rejected(R"({"a":"b)").detail == "The body is not JSON: it ends too early, at byte 8.");
 }
 
 // Some handlers pass an accepted body on to nlohmann/json, so the two parsers must agree.
