@@ -223,34 +223,6 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
   add_to_filter(key);
 }
 
-void skip_list::prefetch_paths(std::span<const change> to) noexcept {
-  struct search {
-    key_prefix wanted;
-    node* at;
-    std::size_t level;
-  };
-  std::array<search, prefetched_max> searches;
-  std::size_t open = 0, top = 0;
-  while (top + 1 < height_max && head_->link(top + 1).load(std::memory_order_relaxed) != nullptr) ++top;
-  // Two keys that differ only in their last byte are close to each other, and so share most of their path.
-  const auto without_last_byte = [](const change& c) { return c.key.substr(0, c.key.size() - 1); };
-  for (std::size_t i = 0; i < to.size(); ++i)
-    if (i == 0 || without_last_byte(to[i]) != without_last_byte(to[i - 1])) searches[open++] = {key_prefix::of(to[i].key), head_, top};
-  for (std::size_t i = 0; open > 0; i = i + 1 < open ? i + 1 : 0) {
-    auto& s = searches[i];
-    const auto next = [&s] { return s.at->link(s.level).load(std::memory_order_relaxed); };
-    const auto moves_on = [&] { return next() != nullptr && s.at->next_prefix(s.level) < s.wanted; };
-    while (s.level > 0 && !moves_on()) --s.level;
-    if (moves_on()) {
-      s.at = next();
-      __builtin_prefetch(s.at);
-      __builtin_prefetch(&s.at->next_prefix(s.level).second);
-    } else {
-      s = searches[--open];
-    }
-  }
-}
-
 // A finger search: it starts at the position of the previously inserted key, and climbs only as many levels as it needs. So a key that
 // closely follows the previous key needs no search from the top level.
 skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
@@ -319,20 +291,8 @@ const skip_list::node* skip_list::first_from(std::string_view key) const noexcep
   return at;
 }
 
-// The keys of the other tables mostly ascend, so their paths are in the cache anyway.
 void memtable::insert_all(std::string_view changes, std::uint64_t number) {
-  std::array<change, skip_list::prefetched_max> group;
-  std::size_t size = 0;
-  const auto insert_group = [&] {
-    const auto all = std::span(group).first(std::exchange(size, 0));
-    if (all.size() > 2 && has_point_reads(all[0].where)) lists_[static_cast<std::size_t>(all[0].where)].prefetch_paths(all);
-    for (const auto& c : all) insert(c.where, c.key, c.value, number);
-  };
-  visit_changes(changes, [&](const change& c) {
-    if (size == group.size() || (size > 0 && group[0].where != c.where)) insert_group();
-    group[size++] = c;
-  });
-  insert_group();
+  visit_changes(changes, [&](const change& c) { insert(c.where, c.key, c.value, number); });
 }
 
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept {

@@ -12,7 +12,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -158,10 +157,6 @@ class skip_list {
   /// Adds a version of the key. A `value` of nullopt erases the key. `number` is the commit number, and must not decrease. For ascending
   /// keys, the search resumes at the previous position.
   void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
-  /// Brings the paths to these keys into the processor's cache, for the inserts that follow. The searches advance in turns, so their cache
-  /// misses overlap (Kocberber et al., "Asynchronous memory access chaining", 2015).
-  void prefetch_paths(std::span<const change> to) noexcept;
-  static constexpr std::size_t prefetched_max = 32;
 
   // A reader may miss nodes that the writer adds concurrently. That is harmless, because their versions are newer than the reader's commit.
   const node* first() const noexcept { return head_->next(); }
