@@ -81,7 +81,7 @@ std::vector<entry> numbered(int count, int pages) {
 }
 
 std::shared_ptr<std::optional<run_outcome>> start(actors::shard& node, line_run run) {
-  const auto outcome = std::make_shared<std::optional<run_outcome>>();
+  auto outcome = std::make_shared<std::optional<run_outcome>>();
   node.import_lines(std::move(run), [outcome](run_outcome o) { *outcome = std::move(o); });
   return outcome;
 }
