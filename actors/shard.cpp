@@ -27,6 +27,8 @@
 #include "actors/pending_operation.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "actors/reports/reports.hpp"
+#include "actors/supervision/pass_to.hpp"
+#include "actors/supervision/recovery_port.hpp"
 #include "actors/supervision/root_supervisor.hpp"
 #include "actors/supervision/services.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
@@ -40,15 +42,13 @@
 #include "core/encoding/json.hpp"
 #include "core/encoding/reply_codec.hpp"
 #include "core/import/line_id.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "core/values/nested.hpp"
-#include "recovery/protocol/recovery_message.hpp"
-#include "recovery/protocol/shard_recovery.hpp"
-#include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/open_items.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/view_progress.hpp"
 
@@ -173,16 +173,7 @@ class shard::keys_in_flight {
   std::map<std::array<std::uint8_t, 16>, waiting> in_flight_ GUARDED_BY(mutex_);
 };
 
-namespace {
-
-template <class Message>
-void pass_to(handle_slot& receiver, request_endpoint& network) {
-  network.handle<Message>([&receiver](shard_id from, const Message& message, auto... respond) {
-    send_to(receiver.get(), incoming<Message>{from, message, std::move(respond)...});
-  });
-}
-
-}  // namespace
+namespace {}  // namespace
 
 shard::shard(shard_environment given, runtime_settings settings)
     : given_(std::move(given)),
@@ -263,6 +254,8 @@ void shard::start() {
 }
 
 void shard::connect_partners(std::function<void(const std::string&)> give_up) {
+  assert_that(given_.recovery != nullptr, "a system with several shards has a protocol of recovery");
+  shared_->recovery = given_.recovery;
   const auto greet = [this](shard_id partner, std::chrono::milliseconds delay) {
     send_to(shared_->directory.recovery.get(), greet_partner{partner, delay});
   };
@@ -272,8 +265,6 @@ void shard::connect_partners(std::function<void(const std::string&)> give_up) {
   if (const auto end = journal_->durable(); end > 1) journal_->advance_to(end + journal_gap::uncommitted_max);
 }
 
-// Routes the messages of other shards to their actors. A message for an actor that is not running is dropped, and the sender's request
-// layer sends it again.
 void shard::serve_partners() {
   auto& network = shared_->partners->network();
   auto& actors = shared_->directory;
@@ -285,8 +276,7 @@ void shard::serve_partners() {
   pass_to<outbox_inquiry>(actors.arrivals, network);
   pass_to<reference_message>(actors.reference_copier, network);
   pass_to<erasure_copy>(actors.housekeeper, network);
-  pass_to<shard_greeting>(actors.recovery, network);
-  pass_to<recovery_inquiry>(actors.recovery, network);
+  shared_->recovery->route_messages(network, actors.recovery);
   network.handle<event_notice>([this, &actors](shard_id from, const event_notice& notice) {
     for (const auto& view : system().views)
       if (reader_of_view(view.resource.id.id) == notice.reader)

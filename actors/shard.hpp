@@ -46,6 +46,7 @@ namespace crema::actors {
 struct actor_threads;
 struct delivery;
 class journal;
+class recovery_port;
 class request_layer;
 struct services;
 class view_copier;
@@ -70,8 +71,9 @@ struct shard_environment {
   /// or an empty string if all nodes have.
   std::function<std::string(std::uint64_t number)> unpurged_node{};
   // The following members, up to `on_confirmed`, are used only with several shards.
-  std::string name{};                        ///< the name of this node, for traces
-  request_layer* requests = nullptr;         ///< the request layer of this node
+  std::string name{};                 ///< the name of this node, for traces
+  request_layer* requests = nullptr;  ///< the request layer of this node
+  const recovery_port* recovery = nullptr;
   std::shared_ptr<node_slots> busy_slots{};  ///< if set, the shards of this node share the slots of each bulkhead
   /// An injected fault can be limited to a number of occurrences. If this member is set, and a fault is injected into several shards of
   /// this node, the occurrences in all these shards count towards one limit.

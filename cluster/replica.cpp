@@ -6,13 +6,13 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/directory/not_current.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/timeline.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {

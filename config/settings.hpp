@@ -8,10 +8,10 @@
 
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
-#include "app/backup/settings.hpp"
-#include "app/outbound/settings.hpp"
 #include "cluster/settings.hpp"
+#include "config/backup_settings.hpp"
 #include "config/binder.hpp"
+#include "config/endpoint_settings.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/telemetry/trace.hpp"
 #include "core/feed/settings.hpp"

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "storage/filtered/filtered_store.hpp"
+#include "storage/integrity/page_damage.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/maintenance/page_damage.hpp"
 
 namespace crema::storage {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "cluster/facade/shard_router.hpp"
+#include "cluster/router/shard_router.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::testing {

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "core/queries/row_lookup.hpp"
+#include "core/reads/row_lookup.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/virtual_node.hpp"
 

@@ -11,18 +11,18 @@
 #include "config/text_formats.hpp"
 #include "core/declaration/microservices.hpp"
 #include "recovery/restore/restore.hpp"
-#include "recovery/tables/restore_marks.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/restore_marks.hpp"
 #include "testkit/checked_settings.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "testkit/local_shards.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/tokens.hpp"
 #include "testkit/sim/transport.hpp"
 #include "testkit/simulated_services.hpp"
@@ -73,7 +73,7 @@ std::optional<timestamp> load_backup(const std::string& directory, const system_
   while (from.size() < shards.directories().size()) from.push_back(shards.open_source(from.size(), options));
   storage::data_source source(from);
   source.cut = storage::choose_cut(source, system);
-  const auto report = storage::restore(source, storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
+  const auto report = recovery::restore(source, storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
   for (const auto& shard : into) {
     const auto tx = shard->write();
     storage::erase_restore_mark(*tx);

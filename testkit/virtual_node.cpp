@@ -4,6 +4,7 @@
 
 #include "actors/network/requests/request_layer.hpp"
 #include "actors/supervision/services.hpp"
+#include "recovery/protocol/shard_recovery.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 
 namespace crema::testing {
@@ -73,6 +74,7 @@ void virtual_node::start() {
       return true;
     };
   parts.requests = requests_.get();
+  parts.recovery = &recovery::shard_recovery_protocol();
   parts.shard_map = shard_map;
   parts.on_failure = [this](const std::string& why) { failed_with = why; };
   start_with(std::move(parts));

@@ -23,7 +23,7 @@ set(sim_tests_tag nightly)
 set(kernel_tests_tag nightly)
 set(flow_tests_tag slow)
 set(testkit_tests_tag slow)
-set(default_binaries behaviors_tests flow_tests actors_tests actors_threads_tests constraints_tests testkit_tests)
+set(default_binaries behaviors_tests flow_tests actors_tests actors_threads_tests recovery_tests constraints_tests testkit_tests)
 add_custom_target(default_tests)
 add_dependencies(default_tests crema ${default_binaries})
 
@@ -42,7 +42,7 @@ function(crema_test_binary target folder links)
   target_link_libraries(${target} PRIVATE crema_flags test_support Catch2::Catch2WithMain ${links})
   crema_compile_together(${target} 24 test_headers)  # a group of this size takes about 2 GiB to compile
   target_compile_options(${target} PRIVATE -O0)  # halves the tests' compile time; the code under test keeps its optimization
-  if(folder MATCHES "^(actors|flow|sim|testkit)$")
+  if(folder MATCHES "^(actors|flow|recovery|sim|testkit)$")
     set(cost COST 20)  # some take a minute, so they begin before the short tests
   endif()
   set(label cases)
@@ -93,7 +93,7 @@ file(GLOB module_tests CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/modules/*/tests/*_t
 set(client_tests ${CMAKE_SOURCE_DIR}/modules/notifications/tests/webhook_test.cpp ${CMAKE_SOURCE_DIR}/modules/otlp/tests/otlp_test.cpp)
 list(REMOVE_ITEM module_tests ${client_tests})  # they are part of outbound_tests, which a sanitizer runs
 crema_test_binary(modules_tests modules "${module_libraries};actors;testkit_rules" ${module_tests})
-crema_tests(storage LINKS storage faulty_disk WITH kv/directory/*_test.cpp)
+crema_tests(storage LINKS storage recovery faulty_disk WITH kv/directory/*_test.cpp)
 # The rig is a library so that it is optimized: it runs tens of thousands of schedules.
 file(GLOB rig_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/kernel/rig/*.cpp)
 add_library(kernel_rig STATIC ${rig_sources})
@@ -108,7 +108,15 @@ crema_tests(http/identity LINKS http_identity)
 crema_tests(core/feed LINKS core_feed)
 crema_sources(sources ${CMAKE_SOURCE_DIR}/tests cluster/transport *_test.cpp)
 crema_test_binary(cluster_transport_tests cluster cluster_transport ${sources})
-crema_tests(actors LINKS testkit behaviors_breakfast behaviors_cafeteria behaviors_rewards WITH at_rest_checks.cpp scenarios.cpp stepped_node.cpp stepped_shards.cpp test_system.cpp APART threads actors behaviors_cafeteria)
+# Shards whose actors run step by step.
+set(sources at_rest_checks scenarios stepped_node stepped_shards test_system)
+list(TRANSFORM sources REPLACE ".+" "${CMAKE_SOURCE_DIR}/tests/actors/\\0.cpp")
+add_library(stepped_shards OBJECT ${sources})
+target_link_libraries(stepped_shards PUBLIC crema_flags test_support Catch2::Catch2 testkit behaviors_breakfast behaviors_cafeteria behaviors_rewards)
+crema_compile_together(stepped_shards 24 test_headers)
+target_compile_options(stepped_shards PRIVATE -O0)
+crema_tests(actors LINKS stepped_shards APART threads actors behaviors_cafeteria)
+crema_tests(recovery LINKS recovery stepped_shards)
 crema_tests(cluster LINKS cluster_node faulty_disk APART threads cluster_node behaviors_cafeteria)
 crema_tests(http LINKS http ZLIB::ZLIB zstd::zstd APART server http)
 crema_tests(app/backup LINKS app_backup)

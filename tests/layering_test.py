@@ -2,15 +2,19 @@
 """Checks every #include against the layering in docs/internals/ARCHITECTURE.md ("Layering").
 
 A layer is a top-level folder, or a subfolder with its own rule. RULES lists the project folders and libraries that each layer may include.
-A folder without a rule must contain no C++. Run by ctest and `ninja check`; the canaries at the end prove that the check can fail.
+A folder without a rule must contain no C++. No folder, at any depth, may be part of a cycle of includes.
+Run by ctest and `ninja check`; the canaries at the end prove that the check can fail.
 """
 
+import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
 import unittest
+
+import networkx
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
@@ -45,11 +49,11 @@ LIBRARIES = {
     "grpcpp/": "gRPC",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
-SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/settings.hpp",
+SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "storage/settings.hpp",
             "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
-READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/repair_copy.cpp", "storage/backup/backup_copy.cpp")
-CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/ports", "core/queries", "core/reports", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/background_job.hpp", "core/base/telemetry/trace_context.hpp")
+READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/integrity/page_damage.", "storage/maintenance/repair_copy.cpp")
+CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/ports", "core/queries", "core/reads", "core/reports", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/background_job.hpp", "core/base/telemetry/trace_context.hpp")
 MUTEX_HEADER = "core/base/process/mutex.hpp"  # for any layer of the engine
 
 
@@ -95,7 +99,7 @@ RULES = {
                            only={"spdlog": lambda path: path == "core/base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"the C++ ABI": lambda path: path == "core/values/cpp_name.hpp", "OpenSSL": lambda path: path == "core/messages/signature.cpp",
                  "libcurl": lambda path: path == "core/messages/url.cpp", "Boost": lambda path: path == "core/encoding/parsed_json.cpp",
-                 "xxHash": lambda path: path in ("core/import/line_id.cpp", "core/messages/idempotency.cpp", "core/queries/group_table.cpp"),
+                 "xxHash": lambda path: path in ("core/import/line_id.cpp", "core/ports/idempotency.cpp", "core/queries/group_table.cpp"),
                  "hash tables": lambda path: path == "core/queries/group_table.hpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
     "storage": Rule([*CORE, "core/base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
     "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/settings.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
@@ -110,22 +114,24 @@ RULES = {
     "kernel": Rule(["kernel", "core/base/process/assertion.hpp", "core/encoding/codec.hpp", "core/queries/search_range.hpp", "storage/layout/record.hpp"], ["hash tables"], posix=False),
     # Ports only: the composition root chooses the store.
     "actors": Rule([*CORE, "core/base/calendar", "core/base/process", "storage", "core/base/telemetry", "actors", "kernel"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
-    "cluster": Rule([*CORE, "core/base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
+    # A restore copies the files of LMDB.
+    "recovery": Rule([*CORE, "core/base/process", "core/base/telemetry", "storage", "actors", "kernel", "recovery"], ["CAF", "xxHash", "hash tables"]),
+    "cluster": Rule([*CORE, "core/base", "storage", "actors", "recovery/protocol/shard_recovery.hpp", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/transport/")}, not_folders=STORES),
     "http": Rule([*CORE, "core/base", "core/feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/drill": Rule(["app/drill", "app/outbound", "core/base/process"], ["nlohmann/json"], beside=True),
-    "app/backup": Rule([*CORE, "actors/execution/clock.hpp", "app/backup", "app/outbound", "core/base", "storage"], ["Boost", "nlohmann/json", "OpenSSL"]),
+    "app/backup": Rule([*CORE, "actors/execution/clock.hpp", "app/backup", "app/outbound", "config/backup_settings.hpp", "core/base", "storage"], ["Boost", "nlohmann/json", "OpenSSL"]),
     "app/launch": Rule([*CORE, "app/cli", "app/launch", "app/outbound", "config", "core/base/process", "storage/kv/directory"], headers=["cluster/transport/development_certificates.hpp"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/client": Rule([*CORE, "app/client", "core/base", "core/feed", "http"], ["nlohmann/json"]),
     "app/serve": Rule([*CORE, "app/cli", "app/client", "app/serve", "app/commands", "app/launch", "app/module", "app/outbound", "core/base", "config", "core/feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.
-    "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "core/base", "cluster", "config", "core/feed", "http", "storage"]),
-    "app/outbound": Rule([*CORE, "core/base/process/backoff.hpp", "core/base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
+    "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "core/base", "cluster", "config", "core/feed", "http", "recovery", "storage"]),
+    "app/outbound": Rule([*CORE, "config/endpoint_settings.hpp", "core/base/process/backoff.hpp", "core/base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
     "app/module": Rule([*CORE, "app/module", "config"]),
     # Assembles nodes for tests, as app/ does. It depends on no system, no module and no test framework.
-    "testkit": Rule([*CORE, "actors", "app/client", "core/base", "cluster", "config", "core/feed", "http", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
+    "testkit": Rule([*CORE, "actors", "app/client", "core/base", "cluster", "config", "core/feed", "http", "recovery", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
     "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
     "modules/payments/testing": Rule([*CORE, "modules/payments"], ["nlohmann/json"], posix=False),
@@ -140,31 +146,8 @@ ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|ke
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
 UNCHECKED_LOCK = re.compile(r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock)\b")
 # Snapshots and transactions own these locks, and the thread safety analysis follows a lock only within a function.
-WITH_UNCHECKED_LOCKS = ("cluster/host/reads/shared_state.", "storage/kv/lmdb/lmdb_store.cpp")
+WITH_UNCHECKED_LOCKS = ("cluster/host/state/shared_state.", "storage/kv/lmdb/lmdb_store.cpp")
 WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
-
-# The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
-# of them.
-ROOMS = {
-    "storage": ["store", "settings", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
-    "actors": ["settings", "execution", "journal", "faults", "dispatch", "network", "reference", "invariants", "transactions", "messaging", "calls", "entity", "import", "background",
-               "supervision", "reports"],
-    "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
-}
-# recovery/ keeps one subject together, and so spans three layers. Each of its parts has the rules and the rank of a folder of one layer.
-PARTS_OF_RECOVERY = {
-    "recovery/tables/": "storage/tables/",
-    "recovery/restore/restore_cut": "storage/maintenance/restore_cut",
-    "recovery/restore/": "storage/backup/",
-    "recovery/protocol/open_item_guard": "actors/dispatch/open_item_guard",
-    "recovery/protocol/partner_shards": "actors/network/partner_shards",
-    "recovery/protocol/": "actors/messaging/",
-    "recovery/commands/": "app/commands/",
-}
-
-
-def in_its_layer(path):
-    return next((place + path.removeprefix(part) for part, place in PARTS_OF_RECOVERY.items() if path.startswith(part)), path)
 
 
 def library_of(name):
@@ -190,14 +173,6 @@ def judge_angle(path, rule, name):
     return None if library in rule.libraries else f"{library} is not for this layer"
 
 
-def height(path):
-    """The rank of a file within its layer."""
-    folder, room = path.split("/")[:2]
-    rooms = ROOMS[folder]
-    room = room.split(".")[0].replace("node_store", "maintenance")  # it checks pages as it opens a store, and maintenance opens stores
-    return rooms.index(room) if room in rooms else len(rooms)
-
-
 def judge_quoted(path, rule, name):
     if rule.beside and "/" not in name:
         return None
@@ -207,15 +182,13 @@ def judge_quoted(path, rule, name):
         return f"only {', '.join(rule.folders) or '<crema/…>'} may be included here"
     if name.startswith(rule.not_folders) and rule.not_folders:
         return "only app/ may choose it"
-    if (layer := path.split("/")[0]) in ROOMS and name.startswith(f"{layer}/") and height(name) > height(path):
-        return f"it stands higher in {layer}/"
     if path.startswith("storage/") and name.startswith("storage/kv/lmdb/") and not path.startswith(READ_LMDB_FILES):
         return "LMDB stays behind the port"
     return None
 
 
-def violations(root):
-    found = []
+def sources(root):
+    """Yields the path and the text of each C++ file that the rules apply to."""
     for source in sorted(root.rglob("*")):
         if source.suffix not in (".cpp", ".hpp", ".h") or not source.is_file():
             continue
@@ -223,18 +196,46 @@ def violations(root):
         folder = path.split("/")[0]
         if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"(behaviors|examples|modules)/\w+/(tests|build)/", path):
             continue
-        layer = next((name for name in map(str, pathlib.PurePosixPath(in_its_layer(path)).parents) if name in RULES), None)
+        yield path, source.read_text(encoding="utf-8")
+
+
+def neighbors(path, included):
+    """The two entries of one folder that an include connects. An entry is a subfolder ("a/b/"), or a source with its header ("a/b")."""
+    ends = [re.findall(r"[^/]+/?", re.sub(r"\.\w+$", "", name)) for name in (path, included)]
+    shared = len(os.path.commonprefix(ends))
+    return ["".join(parts[:shared + 1]) for parts in ends]
+
+
+def cycles(root):
+    """For each folder that is part of a cycle, the includes that form a shortest one."""
+    texts, includes = dict(sources(root)), networkx.DiGraph()
+    for path, text in texts.items():
+        for bracket, name in INCLUDE.findall(text):
+            included = name if bracket == '"' else f"include/{name}"
+            if included in texts and len(set(ends := neighbors(path, included))) == 2:
+                includes.add_edge(*ends, text=f"{path} includes {included}")
+    found = []
+    for tangle in networkx.strongly_connected_components(includes):
+        for folder in sorted(entry for entry in tangle if entry.endswith("/") and len(tangle) > 1):
+            way = min((networkx.shortest_path(includes, after, folder) for after in includes[folder] if after in tangle), key=len)
+            found.append(f"{folder}: " + "; ".join(includes.edges[step]["text"] for step in zip([folder, *way], way)))
+    return found
+
+
+def violations(root):
+    found = []
+    for path, text in sources(root):
+        layer = next((name for name in map(str, pathlib.PurePosixPath(path).parents) if name in RULES), None)
         if layer is None:
             found.append(f"{path}: the folder has no rule in tests/layering_test.py")
             continue
-        text = source.read_text(encoding="utf-8")
         for match in INCLUDE.finditer(text):
             judge = judge_quoted if match[1] == '"' else judge_angle
-            why = judge(in_its_layer(path), RULES[layer], in_its_layer(match[2]))
+            why = judge(path, RULES[layer], match[2])
             if why:
                 line = text.count("\n", 0, match.start(2)) + 1
                 found.append(f"{path}:{line}: includes {match[2]}: {why}")
-        if folder not in ("examples", "include") and not path.startswith((MUTEX_HEADER, *WITH_UNCHECKED_LOCKS)) and (lock := UNCHECKED_LOCK.search(text)):
+        if not path.startswith(("examples/", "include/", MUTEX_HEADER, *WITH_UNCHECKED_LOCKS)) and (lock := UNCHECKED_LOCK.search(text)):
             found.append(f"{path}: the thread safety analysis cannot check {lock[0]}; use {MUTEX_HEADER}")
     return found
 
@@ -242,6 +243,10 @@ def violations(root):
 class Layering(unittest.TestCase):
     def test_every_include_and_lock_is_allowed(self):
         found = violations(ROOT)
+        self.assertFalse(found, "\n" + "\n".join(found))
+
+    def test_no_folder_is_part_of_a_cycle(self):
+        found = cycles(ROOT)
         self.assertFalse(found, "\n" + "\n".join(found))
 
     def test_pages_import_the_kit_by_its_name(self):
@@ -297,7 +302,7 @@ class Canaries(unittest.TestCase):
             ("modules/payments/testing/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
             ("tools/sandbox/sandbox.cpp", '"modules/payments/testing/fake_provider.hpp"'),
             ("actors/shard.cpp", '"testkit/rng.hpp"'),
-            ("recovery/tables/epoch_history.cpp", '"recovery/protocol/shard_recovery.hpp"'),
+            ("storage/tables/epoch_history.cpp", '"recovery/protocol/shard_recovery.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),
@@ -307,10 +312,7 @@ class Canaries(unittest.TestCase):
             ("storage/store.hpp", '"behaviors/cafeteria/order.hpp"'),
             ("actors/shard.cpp", '"storage/kv/lmdb/store.hpp"'),
             ("actors/shard.cpp", "<boost/asio.hpp>"),
-            ("actors/dispatch/delivery.hpp", '"actors/entity/entity.hpp"'),
-            ("actors/supervision/supervisor.cpp", '"actors/shard.hpp"'),
-            ("http/message/message.cpp", '"http/handlers/router.hpp"'),
-            ("http/settings.hpp", '"http/message/message.hpp"'),
+            ("actors/shard.cpp", '"recovery/protocol/shard_recovery.hpp"'),
             ("actors/shard.cpp", '"http/server.hpp"'),
             ("actors/shard.cpp", '"behaviors/cafeteria/order.hpp"'),
             ("cluster/consensus.cpp", "<boost/asio.hpp>"),
@@ -337,6 +339,22 @@ class Canaries(unittest.TestCase):
         ]:
             with self.subTest(path=path, include=include):
                 self.assertEqual(len(self.found(path, include)), 1)
+
+    def cycles_of(self, includes):
+        with tempfile.TemporaryDirectory() as root:
+            for path, included in includes.items():
+                pathlib.Path(root, path).parent.mkdir(parents=True, exist_ok=True)
+                pathlib.Path(root, path).write_text(f'#include "{included}"\n', encoding="utf-8")
+            return cycles(pathlib.Path(root))
+
+    def test_a_cycle_of_folders_is_found_although_no_file_is_part_of_one(self):
+        includes = {"a/b/x/one.cpp": "a/b/y/deep/two.hpp", "a/b/y/deep/two.hpp": "", "a/b/y/three.cpp": "a/b/x/four.hpp", "a/b/x/four.hpp": ""}
+        self.assertEqual(self.cycles_of(includes)[0], "a/b/x/: a/b/x/one.cpp includes a/b/y/deep/two.hpp; a/b/y/three.cpp includes a/b/x/four.hpp")
+
+    def test_a_cycle_of_a_folder_and_a_file_beside_it_is_found(self):
+        includes = {"a/top.cpp": "a/x/one.hpp", "a/x/one.hpp": "a/base.hpp", "a/base.hpp": "", "a/top.hpp": ""}
+        self.assertEqual(self.cycles_of(includes), [])
+        self.assertEqual(len(self.cycles_of({**includes, "a/x/one.cpp": "a/top.hpp"})), 1)
 
     def test_a_violation_names_file_line_and_include(self):
         self.assertIn("http/connection/session.cpp:3: includes caf/actor.hpp", self.found("http/connection/session.cpp", "<caf/actor.hpp>")[0])

@@ -8,8 +8,8 @@
 #include "actors/background/job_names.hpp"
 #include "actors/network/shard_requests.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "recovery/tables/open_items.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 

@@ -16,8 +16,8 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/messages/addressing.hpp"
-#include "recovery/tables/restore_marks.hpp"
 #include "storage/layout/schedule_marks.hpp"
+#include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {
 

@@ -20,11 +20,11 @@
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
 #include "core/messages/admission_control.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/erasure/personal_data.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
+#include "storage/tables/timeline.hpp"
 
 namespace crema::actors {
 

@@ -1,4 +1,4 @@
-// After a restore, the calls to an external service are paused in each shard (recovery/tables/restore_marks.hpp). resume_with() ends that
+// After a restore, the calls to an external service are paused in each shard (storage/tables/restore_marks.hpp). resume_with() ends that
 // pause.
 #pragma once
 
@@ -8,7 +8,7 @@
 #include "actors/dispatch/directory.hpp"
 #include "actors/journal/journal.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "recovery/tables/restore_marks.hpp"
+#include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {
 

@@ -3,10 +3,10 @@
 
 #include "actors/faults/faults.hpp"
 #include "actors/messaging/admission_policy.hpp"
+#include "actors/network/partner_shards.hpp"
 #include "actors/transactions/search/shard_searcher.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
-#include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
 

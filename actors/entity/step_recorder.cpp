@@ -7,7 +7,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/reply_codec.hpp"
-#include "core/messages/idempotency.hpp"
+#include "core/ports/idempotency.hpp"
 #include "storage/layout/imported_lines.hpp"
 
 namespace crema::actors {

@@ -15,7 +15,7 @@
 
 #include "actors/dispatch/line_batch.hpp"
 #include "actors/execution/clock.hpp"
-#include "core/import/line_run.hpp"
+#include "core/ports/line_run.hpp"
 
 namespace crema {
 class system_declaration;

@@ -5,8 +5,8 @@
 
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "recovery/tables/lost_records.hpp"
-#include "recovery/tables/open_items.hpp"
+#include "storage/tables/lost_records.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 

@@ -20,7 +20,7 @@
 #include "actors/journal/journal.hpp"
 #include "actors/network/journal_message.hpp"
 #include "core/base/process/mutex.hpp"
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/stored_invariants.hpp"
 

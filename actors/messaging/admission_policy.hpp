@@ -21,7 +21,7 @@
 #include <crema/result.hpp>
 #include "actors/dispatch/request_counts.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "recovery/protocol/partner_shards.hpp"
+#include "actors/network/partner_shards.hpp"
 
 namespace crema::actors {
 

@@ -10,7 +10,7 @@
 #include "actors/network/incoming.hpp"
 #include "actors/network/journal_message.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "recovery/tables/lost_records.hpp"
+#include "storage/tables/lost_records.hpp"
 
 namespace crema::actors {
 

@@ -8,7 +8,7 @@
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/queries/constraint_violations.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "storage/tables/constraint_progress.hpp"
 
 namespace crema::actors {

@@ -1,5 +1,5 @@
 // Reports the health of one shard on its leader: the details of the components in /actuator/health, and the shard's current problems, which
-// are called conditions (core/queries/condition.hpp).
+// are called conditions (core/reports/condition.hpp).
 #include <algorithm>
 #include <chrono>
 
@@ -9,8 +9,8 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health_report.hpp"
-#include "recovery/tables/open_items.hpp"
+#include "core/reports/health_report.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 

@@ -22,7 +22,7 @@
 #include "core/ports/shard_operations.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/queries/causal_tree.hpp"

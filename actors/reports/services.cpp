@@ -6,10 +6,10 @@
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
-#include "core/queries/health_report.hpp"
 #include "core/reports/external_service.hpp"
-#include "recovery/tables/restore_marks.hpp"
+#include "core/reports/health_report.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {
 

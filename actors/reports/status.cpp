@@ -13,15 +13,15 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health_report.hpp"
 #include "core/reports/circuit_breakers.hpp"
 #include "core/reports/context.hpp"
+#include "core/reports/health_report.hpp"
 #include "core/reports/invariants.hpp"
 #include "core/reports/supervision_tree.hpp"
-#include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 

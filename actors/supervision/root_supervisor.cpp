@@ -17,11 +17,11 @@
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/journal_server.hpp"
+#include "actors/supervision/recovery_port.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "actors/transactions/remote/ask_client.hpp"
 #include "actors/transactions/remote/ask_server.hpp"
 #include "core/declaration/microservices.hpp"
-#include "recovery/protocol/shard_recovery.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/constraint_progress.hpp"
 
@@ -115,7 +115,7 @@ class root_supervisor : public supervisor {
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.invariants, *network});
     if (which == "recovery") {
       const auto notify = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };
-      return spawn_shard_recovery(
+      return s.recovery->spawn(
           *this, {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, s.open_items, *network, notify});
     }
     if (which == "references")

@@ -4,10 +4,10 @@
 #include "actors/network/unresponsive_shards.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
-#include "recovery/tables/restore_marks.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {
 

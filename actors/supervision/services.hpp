@@ -32,6 +32,7 @@
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/admission_policy.hpp"
+#include "actors/network/partner_shards.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "actors/reference/reference_data.hpp"
 #include "actors/supervision/node_slots.hpp"
@@ -40,9 +41,10 @@
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
-#include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
+
+class recovery_port;
 
 struct services : shard_dependencies {
   services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
@@ -69,9 +71,10 @@ struct services : shard_dependencies {
   std::shared_ptr<service_transport> transport;
   purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
-  std::shared_ptr<node_slots> busy_slots;  ///< the bulkhead slots that are in use in all shards of this node (see shard_environment)
-  const std::uint64_t first_sequence;      ///< the first sequence in the journal since this shard's actors started
-  const std::string timeline;              ///< the id of the journal's current timeline
+  const recovery_port* recovery = nullptr;  ///< set if the system has several shards
+  std::shared_ptr<node_slots> busy_slots;   ///< the bulkhead slots that are in use in all shards of this node (see shard_environment)
+  const std::uint64_t first_sequence;       ///< the first sequence in the journal since this shard's actors started
+  const std::string timeline;               ///< the id of the journal's current timeline
   const bool keeps_creation_times;
   record_ages ages;
   record_clock records;

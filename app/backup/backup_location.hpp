@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "app/backup/settings.hpp"
+#include "config/backup_settings.hpp"
 
 namespace crema::offsite {
 

@@ -8,7 +8,7 @@
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/interruptible_store.hpp"
 #include "storage/kv/directory/data_directory.hpp"

@@ -8,7 +8,7 @@
 #include <future>
 
 #include "actors/execution/clock.hpp"
-#include "app/backup/settings.hpp"
+#include "config/backup_settings.hpp"
 #include "core/base/process/loop_pool.hpp"
 #include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/metrics.hpp"

@@ -6,8 +6,8 @@
 
 #include "app/backup/aws_credentials.hpp"
 #include "app/backup/s3_versions.hpp"
-#include "app/backup/settings.hpp"
 #include "app/outbound/client.hpp"
+#include "config/backup_settings.hpp"
 #include "storage/backup/object_store.hpp"
 
 namespace crema::offsite {

@@ -5,7 +5,7 @@
 #include <future>
 
 #include "actors/execution/clock.hpp"
-#include "app/backup/settings.hpp"
+#include "config/backup_settings.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/ports/node_operations.hpp"
 #include "storage/node_store.hpp"

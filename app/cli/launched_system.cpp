@@ -11,7 +11,7 @@
 #include "app/cli/remote.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 
 namespace crema::cli {
 

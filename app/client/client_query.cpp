@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "core/queries/row_lookup.hpp"
+#include "core/reads/row_lookup.hpp"
 #include "http/resources/totals_body.hpp"
 #include "http/resources/totals_request.hpp"
 

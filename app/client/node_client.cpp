@@ -12,10 +12,10 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
-#include "core/messages/idempotency.hpp"
 #include "core/ports/abandonable_read.hpp"
-#include "core/queries/row_lookup.hpp"
-#include "core/queries/unknown_outcome.hpp"
+#include "core/ports/idempotency.hpp"
+#include "core/reads/row_lookup.hpp"
+#include "core/reads/unknown_outcome.hpp"
 
 namespace crema {
 

@@ -18,7 +18,7 @@
 #include "app/client/node_link.hpp"
 #include "app/client/row_watch.hpp"
 #include "core/base/process/mutex.hpp"
-#include "core/queries/current_reads.hpp"
+#include "core/reads/current_reads.hpp"
 #include "http/connection/request_telemetry.hpp"
 
 namespace crema {

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "actors/execution/clock.hpp"
+#include "app/commands/recover.hpp"
 #include "app/commands/served_system.hpp"
+#include "app/commands/shard_sources.hpp"
 #include "app/module/module_list.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "cluster/transport/development_certificates.hpp"
@@ -21,19 +23,17 @@
 #include "http/identity/audit_log.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
-#include "recovery/commands/recover.hpp"
-#include "recovery/commands/shard_sources.hpp"
 #include "recovery/restore/restore.hpp"
 #include "recovery/restore/restore_destination.hpp"
 #include "recovery/restore/restored_erasures.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/retrying_store.hpp"
 #include "storage/backup/scratch_directory.hpp"
+#include "storage/integrity/page_damage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"
-#include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/maintenance/upgrade_report.hpp"
 #include "storage/node_store.hpp"
@@ -199,7 +199,7 @@ void distribute_to_microservices(const std::vector<std::filesystem::path>& shard
     cluster::make_replica(parts, {{parts.consensus.id}});
     clusters.push_back(parts.consensus.id);
   }
-  const auto staging = storage::restore_destination::staging_folder(directory);
+  const auto staging = recovery::restore_destination::staging_folder(directory);
   for (shard_id index = 0; index < system.microservices.size(); ++index) {
     const auto own = staging / microservice_name(system, index);
     storage::make_private_directories(own);
@@ -314,10 +314,10 @@ void repeat_erasures(const std::vector<std::filesystem::path>& shards, const con
   stores.reserve(shards.size());
   for (const auto& shard : shards) stores.push_back(writer.open(shard));
   const storage::data_target restored(stores);
-  if (const auto left = storage::restore_erasures(restored, system, erasures, now); left > 0)
+  if (const auto left = recovery::restore_erasures(restored, system, erasures, now); left > 0)
     std::cout << "erasures that the node will complete after it starts: " << left << with_program_name("; see: crema forget --list\n");
   for (const auto& s : stores) {
-    while (!storage::continue_purge(*s)) writer.flush(*s);
+    while (!recovery::continue_purge(*s)) writer.flush(*s);
     writer.flush(*s);
   }
 }
@@ -382,7 +382,7 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
 }
 
 timestamp report_end(const storage::downloaded_backup& download, const storage::data_source& source, const system_declaration& system) {
-  const auto until = storage::restorable_until(source, system, download.until());
+  const auto until = recovery::restorable_until(source, system, download.until());
   std::cout << "the backup has the changes up to " << to_iso_text(until)
             << (download.has_later_commits ? "; later changes were uploaded, but cannot be restored" : "") << std::endl;
   return until;
@@ -400,7 +400,7 @@ struct restore_run {
 int restore_directory(const system_catalog& systems, const cli::restore_options& options, const restore_run& run) {
   const auto& directory = run.directory;
   const auto& download = run.download;
-  const storage::restore_target target{options.to_sequence, options.to_time};
+  const recovery::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
   const storage::shard_set all(options.backup);
   bool is_safe_to_copy = true;
@@ -423,29 +423,29 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   storage::data_source source(from);
   source.cut = storage::choose_cut(source, as_stored);
   const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
-  const auto upto = storage::resolve_target(source, system, target, run.env.now(), complete_until);
+  const auto upto = recovery::resolve_target(source, system, target, run.env.now(), complete_until);
   const auto erasures =
-      storage::erasures_to_restore(source, read_erasure_lists(all, run.source, options.erasures), then, process::random_token());
+      recovery::erasures_to_restore(source, read_erasure_lists(all, run.source, options.erasures), then, process::random_token());
   const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, system, then);
   const auto now = run.env.now();
   // Choose the time of the restore. In an automatic restore, each microservice restores separately, but all of them must record the same
   // time. So they pass an empty timestamp, which stands for the time of the backup's last record.
   const auto restored_at = run.is_automatic && !system.microservices.empty() ? timestamp{} : now;
-  const auto generation = run.is_automatic ? storage::generation_of_automatic_restore(source) : 0;
+  const auto generation = run.is_automatic ? recovery::generation_of_automatic_restore(source) : 0;
   std::string view_failure;
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
-        if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
-        return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system, run.env.random(),
-                                        run.job, restored_at, generation);
-      } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
-    if (options.dry_run) return storage::plan_restore(source, system, upto, run.job, then);
+        if (!is_safe_to_copy) throw recovery::needs_replay("a data file is damaged, or was not closed");
+        return recovery::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system, run.env.random(),
+                                         run.job, restored_at, generation);
+      } catch (const recovery::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
+    if (options.dry_run) return recovery::plan_restore(source, system, upto, run.job, then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
     try {
-      return storage::restore(source, storage::data_target(to), system, run.env.random(), upto, run.job, restored_at, generation);
+      return recovery::restore(source, storage::data_target(to), system, run.env.random(), upto, run.job, restored_at, generation);
       // This exception means that everything was restored except for a view that could not be built. A node can serve the other data, so a
       // manual restore continues. An automatic restore fails.
-    } catch (const storage::restored_without_view& e) {
+    } catch (const recovery::restored_without_view& e) {
       if (run.is_automatic) throw;
       view_failure = e.what();
       return e.report;
@@ -456,7 +456,7 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   std::cout << (options.dry_run    ? "would restore "
                 : run.is_automatic ? "restored: "
                                    : "restored into " + directory.string() + ": ")
-            << storage::to_text(report);
+            << recovery::to_text(report);
   const auto repeated = std::ranges::count_if(erasures, [](const auto& e) { return e.second.phase() != storage::erasure_phase::complete; });
   if (repeated > 0) std::cout << "erasures to repeat: " << repeated << std::endl;
   if (!erasures.empty() && !targets.empty()) repeat_erasures(targets, options.settings, system, erasures, now);
@@ -507,7 +507,7 @@ int with_local_backup(const offline_environment& env, const cli::restore_options
   auto from = config::settings_of(options.settings).backup;
   from.url = options.backup.string();
   if (from.url.find("://") == std::string::npos) run.source = options.backup;
-  if (!run.source.empty()) storage::require_finished_restore(run.source);
+  if (!run.source.empty()) recovery::require_finished_restore(run.source);
   if (!run.source.empty() && !storage::has_backup(run.source)) return use(options, run);
   const auto place = offsite::open_object_store(from, 0, {});
   storage::retrying_store objects(*place, backup_retry_policy({}));
@@ -567,7 +567,7 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
 }
 
 int restore(const system_catalog& systems, const offline_environment& env, const cli::restore_options& options) {
-  std::optional<storage::restore_destination> destination;
+  std::optional<recovery::restore_destination> destination;
   if (!options.dry_run) destination.emplace(options.settings.get_text("data.directory"));
   const auto result = with_local_backup(env, options, std::bind_front(restore_directory, std::cref(systems)));
   if (destination) destination->finish();

@@ -12,6 +12,7 @@
 #include <crema/declaration.hpp>
 #include "actors/execution/actor_threads.hpp"
 #include "app/backup/backup_location.hpp"
+#include "app/commands/recover.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "cluster/node/shard_shares.hpp"
 #include "cluster/node/system_environment.hpp"
@@ -23,7 +24,6 @@
 #include "core/declaration/microservices.hpp"
 #include "core/declaration/permissions.hpp"
 #include "core/encoding/edited_file.hpp"
-#include "recovery/commands/recover.hpp"
 #include "recovery/restore/restore_destination.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/erasure/redaction.hpp"
@@ -393,17 +393,17 @@ served_systems::served_systems(std::vector<system_declaration> systems, bool wit
   if (with_prefixes && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: give the name of that system instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
-  storage::require_finished_restore(root);
+  recovery::require_finished_restore(root);
   // A restore into microservices creates each node's data directory inside the restore's destination. So also check the parent directory
   // for an unfinished restore.
-  storage::require_finished_restore(std::filesystem::weakly_canonical(std::filesystem::absolute(root) / ".."));
+  recovery::require_finished_restore(std::filesystem::weakly_canonical(std::filesystem::absolute(root) / ".."));
   if (with_prefixes)
     directory.emplace(root);
   else
     storage::require_one_system(root);
   for (auto& system : systems) {
     const auto name = system.name;
-    if (directory) storage::require_finished_restore(root / name);
+    if (directory) recovery::require_finished_restore(root / name);
     all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared);
   }
 }

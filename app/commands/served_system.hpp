@@ -20,6 +20,7 @@
 #include "actors/execution/clock.hpp"
 #include "app/backup/continuous_backup.hpp"
 #include "app/backup/single_backups.hpp"
+#include "app/commands/automatic_restore.hpp"
 #include "app/commands/start_watch.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
@@ -28,7 +29,6 @@
 #include "core/base/telemetry/metrics.hpp"
 #include "core/base/telemetry/time_series.hpp"
 #include "core/base/telemetry/trace.hpp"
-#include "recovery/commands/automatic_restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 
 namespace crema::commands {

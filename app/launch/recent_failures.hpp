@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 
 namespace crema::launch {
 

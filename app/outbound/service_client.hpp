@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "app/outbound/client.hpp"
-#include "app/outbound/settings.hpp"
+#include "config/endpoint_settings.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/ports/service_transport.hpp"
 

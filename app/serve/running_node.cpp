@@ -22,7 +22,7 @@
 #include "core/base/tls/certificate_expiries.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "core/values/time_zone_rules.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 

@@ -12,6 +12,7 @@
 #include "app/cli/cli.hpp"
 #include "app/cli/terminal.hpp"
 #include "app/commands/offline.hpp"
+#include "app/commands/recover.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/launch/launcher.hpp"
 #include "app/serve/running_node.hpp"
@@ -20,8 +21,7 @@
 #include "core/base/process/watchdog.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
-#include "core/declaration/used_types.hpp"
-#include "recovery/commands/recover.hpp"
+#include "core/values/used_types.hpp"
 
 namespace crema {
 

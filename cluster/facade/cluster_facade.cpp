@@ -7,8 +7,8 @@
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/reopening_state.hpp"
-#include "core/queries/health_report.hpp"
 #include "core/queries/read_sources.hpp"
+#include "core/reports/health_report.hpp"
 
 namespace crema::cluster {
 

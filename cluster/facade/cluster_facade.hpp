@@ -33,7 +33,7 @@
 #include "core/base/process/mutex.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 
 namespace crema::cluster {
 

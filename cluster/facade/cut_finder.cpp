@@ -10,7 +10,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/queries/read_sources.hpp"
-#include "core/queries/unknown_outcome.hpp"
+#include "core/reads/unknown_outcome.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace crema::cluster {

@@ -10,7 +10,7 @@
 //   does not wait.
 //
 // If either shard does not answer in time, the outcome is unknown, and the resolver names that shard. The read must then be rejected
-// (core/queries/unknown_outcome.hpp), unless its client accepts partial data.
+// (core/reads/unknown_outcome.hpp), unless its client accepts partial data.
 //
 // Thread-safe. No method blocks.
 #pragma once

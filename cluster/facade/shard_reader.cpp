@@ -24,13 +24,13 @@
 #include "core/ports/abandonable_read.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/queries/virtual_view.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/shard_map.hpp"
 #include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/timeline.hpp"
 
 namespace crema::cluster {
 

@@ -7,7 +7,7 @@
 #include "cluster/facade/gather.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/queries/read_sources.hpp"
-#include "core/queries/unknown_outcome.hpp"
+#include "core/reads/unknown_outcome.hpp"
 
 namespace crema::cluster {
 

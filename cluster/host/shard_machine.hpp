@@ -20,12 +20,12 @@
 
 #include "cluster/host/leadership/actor_permit.hpp"
 #include "cluster/host/leadership/leader_balancer.hpp"
-#include "cluster/host/leadership/node_departure.hpp"
+#include "cluster/host/leadership/quiescence.hpp"
+#include "cluster/host/members/node_departure.hpp"
 #include "cluster/host/members/node_directory.hpp"
 #include "cluster/host/raft_safety_checks.hpp"
 #include "cluster/host/repair/divergence_check.hpp"
 #include "cluster/host/repair/replica_repair.hpp"
-#include "cluster/host/replication/quiescence.hpp"
 #include "cluster/host/replication/raft_link.hpp"
 
 namespace crema::cluster {

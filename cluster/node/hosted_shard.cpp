@@ -9,14 +9,14 @@
 #include "cluster/node/node_storage.hpp"
 #include "cluster/transport/null_transport.hpp"
 #include "core/declaration/microservices.hpp"
-#include "recovery/tables/lost_records.hpp"
-#include "recovery/tables/restore_marks.hpp"
 #include "storage/filtered/filtered_store.hpp"
+#include "storage/integrity/page_damage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
-#include "storage/maintenance/page_damage.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/lost_records.hpp"
 #include "storage/tables/offset_jumps.hpp"
+#include "storage/tables/restore_marks.hpp"
 
 namespace crema::cluster {
 

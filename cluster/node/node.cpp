@@ -9,6 +9,7 @@
 #include "cluster/node/shard_shares.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
+#include "recovery/protocol/shard_recovery.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 
 namespace crema::cluster {
@@ -121,6 +122,7 @@ node::node(const node_dependencies& p)
       parts.shard.shard_map = shard_map_.get();
     }
     parts.shard.requests = &requests_;
+    parts.shard.recovery = &recovery::shard_recovery_protocol();
     parts.shard.name = p.cluster.node;
     if (p.make_copy) parts.shard.copy = p.make_copy({shard, shards});
     parts.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto given, const auto& settings) {

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "cluster/facade/intent_resolver.hpp"
-#include "cluster/facade/shard_router.hpp"
 #include "cluster/facade/watermark_advancer.hpp"
 #include "cluster/node/hosted_shard.hpp"
+#include "cluster/router/shard_router.hpp"
 #include "core/base/process/mutex.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"

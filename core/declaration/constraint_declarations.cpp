@@ -4,8 +4,8 @@
 #include <string>
 
 #include <crema/system_builder.hpp>
-#include "core/declaration/used_types.hpp"
 #include "core/values/nested.hpp"
+#include "core/values/used_types.hpp"
 
 namespace crema {
 

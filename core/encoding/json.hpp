@@ -16,6 +16,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/parsed_json.hpp"
 #include "core/values/merge_patch.hpp"
+#include "core/values/time_range.hpp"
 
 namespace crema {
 
@@ -28,10 +29,6 @@ nlohmann::json json_or_throw(std::string_view text);
 std::string dump_json(const nlohmann::json& document, int indent = -1);
 /// Writes a document on one line, with non-ASCII characters escaped.
 std::string dump_ascii_json(const nlohmann::json& document);
-
-/// The range of times with four-digit years, from 0000-01-01T00:00:00.000Z to 9999-12-31T23:59:59.999Z. Input outside this range is
-/// rejected. A stored time outside the range occurs only in corrupt data, and is clamped on output.
-inline constexpr std::int64_t first_timestamp_ms = -62167219200000, last_timestamp_ms = 253402300799999;
 
 /// The UTC suffix of a formatted time: "Z" as in RFC 3339, or Spring's "+0000". Input may use either.
 enum class time_format : std::uint8_t { rfc3339, spring };

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/declaration/used_types.hpp"
 #include "core/encoding/codec.hpp"
+#include "core/values/used_types.hpp"
 
 namespace crema {
 

@@ -125,7 +125,7 @@ class query_port {
 
   /// Whether even a single query of this scope needs open_state(), because its result depends on the steps of several shards.
   virtual bool spans_shards(const query_scope& /*reads*/) const noexcept { return false; }
-  /// Opens one state of the data. Use open_current_state() (core/queries/current_reads.hpp), which also waits for acknowledged changes.
+  /// Opens one state of the data. Use open_current_state() (core/reads/current_reads.hpp), which also waits for acknowledged changes.
   /// `done` is called on any thread, unless the node stops. The default suits a port whose data do not change during a read.
   virtual void open_state(state_request /*wanted*/, state_handler done) { done(state_ptr(state_ptr(), this)); }
 

@@ -14,8 +14,8 @@
 
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
-#include "core/import/line_run.hpp"
 #include "core/ports/causal_tree_draft.hpp"
+#include "core/ports/line_run.hpp"
 #include "core/ports/view_goal.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"

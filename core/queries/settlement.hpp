@@ -1,5 +1,5 @@
 // Lets an operator settle open items. An open item is an inconsistency that a loss of journal records has left
-// (recovery/tables/open_items.hpp). The operator either resolves the item, which requires that its invariants hold again, or writes it off,
+// (storage/tables/open_items.hpp). The operator either resolves the item, which requires that its invariants hold again, or writes it off,
 // which accepts the remaining differences between the two sides of those invariants.
 //
 // An item names aggregate ids, and other shards may keep the invariant sums for those ids. So a settlement has three steps, and all shards

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include "core/encoding/json.hpp"
+#include "core/values/time_range.hpp"
 #include "core/values/time_zone_rules.hpp"
 
 namespace crema {

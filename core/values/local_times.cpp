@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <crema/calendar.hpp>
-#include "core/encoding/json.hpp"
+#include "core/values/time_range.hpp"
 
 namespace crema {
 

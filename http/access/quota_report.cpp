@@ -1,7 +1,7 @@
 #include "http/access/quota_report.hpp"
 
 #include "core/base/telemetry/log.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 
 namespace crema::http {
 

@@ -8,7 +8,7 @@
 
 #include "core/base/text/text.hpp"
 #include "core/messages/customer_principal.hpp"
-#include "core/messages/idempotency.hpp"
+#include "core/ports/idempotency.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"

@@ -14,7 +14,7 @@
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/synchronized.hpp"
 #include "core/base/telemetry/metrics.hpp"
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 
 namespace crema::http {
 

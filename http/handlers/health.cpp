@@ -8,7 +8,7 @@
 
 #include "core/base/process/watchdog.hpp"
 #include "core/base/tls/certificate_expiries.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "http/access/quota_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/machine_time.hpp"

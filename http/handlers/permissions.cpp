@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include <crema/sender.hpp>
-#include "core/queries/row_lookup.hpp"
+#include "core/reads/row_lookup.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"

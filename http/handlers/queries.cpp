@@ -4,9 +4,9 @@
 #include <crema/calendar.hpp>
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/declared_sums.hpp"
-#include "core/queries/row_lookup.hpp"
 #include "core/queries/row_order.hpp"
+#include "core/reads/declared_sums.hpp"
+#include "core/reads/row_lookup.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/csv_format.hpp"

@@ -7,8 +7,8 @@
 
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
-#include "core/queries/health_report.hpp"
-#include "core/queries/row_lookup.hpp"
+#include "core/reads/row_lookup.hpp"
+#include "core/reports/health_report.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/machine_time.hpp"

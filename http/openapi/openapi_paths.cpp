@@ -9,7 +9,7 @@
 #include "core/messages/forgotten.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
-#include "core/queries/declared_sums.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"

@@ -1,6 +1,6 @@
 // OpenAPI response schemas of the operator endpoints. The console's types are generated from them, so they list every field.
 #include "core/base/telemetry/time_series.hpp"
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 #include "http/openapi/openapi_parts.hpp"
 
 #include <map>

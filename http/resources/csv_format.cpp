@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "core/encoding/spreadsheet_text.hpp"
-#include "core/queries/declared_sums.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "core/values/local_times.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/totals_body.hpp"

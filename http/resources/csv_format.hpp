@@ -7,7 +7,7 @@
 
 #include "core/encoding/flat_table.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/totals.hpp"
+#include "core/reads/totals.hpp"
 
 namespace crema::http {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/text/text.hpp"
-#include "core/queries/row_lookup.hpp"
+#include "core/reads/row_lookup.hpp"
 #include "core/values/nested.hpp"
 #include "http/resources/rows.hpp"
 

@@ -9,7 +9,7 @@
 #include "core/base/text/case_folding.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/declared_sums.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "core/values/minor_units.hpp"
 #include "http/message/problem.hpp"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/base/text/text.hpp"
-#include "core/queries/declared_sums.hpp"
 #include "core/queries/row_order.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "http/message/problem.hpp"
 #include "http/resources/totals_request.hpp"
 

@@ -9,7 +9,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
-#include "core/queries/totals.hpp"
+#include "core/reads/totals.hpp"
 #include "http/message/message.hpp"
 #include "http/resources/filter_parameters.hpp"
 

@@ -5,7 +5,7 @@
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/declared_sums.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "http/resources/expansion.hpp"
 
 namespace crema::http {

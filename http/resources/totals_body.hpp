@@ -8,7 +8,7 @@
 
 #include <crema/money.hpp>
 #include "core/encoding/json.hpp"
-#include "core/queries/totals.hpp"
+#include "core/reads/totals.hpp"
 #include "http/resources/paging.hpp"
 
 namespace crema::http {

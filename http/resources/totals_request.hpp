@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/queries/totals.hpp"
+#include "core/reads/totals.hpp"
 #include "http/resources/paging.hpp"
 
 namespace crema::http {

@@ -20,8 +20,8 @@
 
 #include <crema/builder_base.hpp>
 #include <crema/declaration.hpp>
-#include <crema/external/service_builder.hpp>
 #include <crema/schedule_builder.hpp>
+#include <crema/service_builder.hpp>
 
 namespace crema {
 

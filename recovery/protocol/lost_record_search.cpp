@@ -7,7 +7,7 @@
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
 
-namespace crema::actors {
+namespace crema::recovery {
 
 namespace {
 
@@ -134,4 +134,4 @@ storage::stored_message read_sent_message(const storage::snapshot& data, const s
   return read_existing_record(data, ref.id.sequence, types).messages.at(ref.id.index - 1);
 }
 
-}  // namespace crema::actors
+}  // namespace crema::recovery

@@ -9,7 +9,7 @@
 #include "recovery/protocol/recovery_message.hpp"
 #include "storage/store.hpp"
 
-namespace crema::actors {
+namespace crema::recovery {
 
 /// A notification (a message to a person) whose delivery record was lost is sent again only if it is younger than this. An older one has
 /// probably been received, or is out of date.
@@ -34,4 +34,4 @@ struct lost_record_search {
 /// Reads a message from the journal record that sent it. Throws storage_error or decode_error.
 storage::stored_message read_sent_message(const storage::snapshot& data, const storage::outbox_ref& ref, const type_catalog& types);
 
-}  // namespace crema::actors
+}  // namespace crema::recovery

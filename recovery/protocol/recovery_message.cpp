@@ -1,6 +1,6 @@
 #include "recovery/protocol/recovery_message.hpp"
 
-namespace crema::actors {
+namespace crema::recovery {
 
 namespace {
 
@@ -106,4 +106,4 @@ recovery_piece recovery_piece::decode(std::string_view bytes) {
   return m;
 }
 
-}  // namespace crema::actors
+}  // namespace crema::recovery

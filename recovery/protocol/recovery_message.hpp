@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "actors/network/requests/message_kind.hpp"
-#include "recovery/tables/epoch_history.hpp"
-#include "recovery/tables/lost_records.hpp"
-#include "recovery/tables/open_items.hpp"
 #include "storage/layout/record.hpp"
+#include "storage/tables/epoch_history.hpp"
+#include "storage/tables/lost_records.hpp"
+#include "storage/tables/open_items.hpp"
 
-namespace crema::actors {
+namespace crema::recovery {
 
 struct greeting_reply {
   storage::epoch_history known{};               ///< what the responder knows about the shard that sent the greeting
@@ -30,7 +30,7 @@ struct greeting_reply {
 /// A request without content. Like every message between shards, the request and its reply have a header (partner_shards.hpp). From that
 /// header, the receiver learns how much of its own journal the sender knows of.
 struct shard_greeting {
-  static constexpr auto kind = message_kind::greet;
+  static constexpr auto kind = actors::message_kind::greet;
   using response = greeting_reply;
 
   static std::string encode() { return {}; }
@@ -73,7 +73,7 @@ struct recovery_piece {
 
 /// A recovering shard's request for the next piece of a partner's journal.
 struct recovery_inquiry {
-  static constexpr auto kind = message_kind::read_lost_records;
+  static constexpr auto kind = actors::message_kind::read_lost_records;
   using response = recovery_piece;
 
   bool is_first = true;
@@ -96,4 +96,4 @@ struct recovery_inquiry {
   static recovery_inquiry decode(std::string_view bytes);
 };
 
-}  // namespace crema::actors
+}  // namespace crema::recovery

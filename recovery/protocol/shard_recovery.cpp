@@ -11,16 +11,18 @@
 #include "actors/dispatch/constraint_checks_requested.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/network/shard_requests.hpp"
+#include "actors/supervision/pass_to.hpp"
+#include "actors/supervision/recovery_port.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
 #include "recovery/protocol/lost_record_search.hpp"
 #include "recovery/protocol/recovery_message.hpp"
-#include "recovery/tables/lost_records.hpp"
-#include "recovery/tables/open_items.hpp"
 #include "storage/tables/constraint_progress.hpp"
+#include "storage/tables/lost_records.hpp"
+#include "storage/tables/open_items.hpp"
 
-namespace crema::actors {
+namespace crema::recovery {
 
 namespace {
 
@@ -30,7 +32,7 @@ constexpr std::uint64_t sequences_skipped = 10'000'000, ids_skipped = 1000;
 
 struct recovery_is_on_disk {};
 struct inquiry_is_answerable {
-  incoming<recovery_inquiry> inquiry;
+  actors::incoming<recovery_inquiry> inquiry;
 };
 struct piece_is_recorded {
   shard_id from = 0;
@@ -62,27 +64,27 @@ std::vector<T> take_for_inquiry(std::deque<T>& queue) {
   return taken;
 }
 
-class shard_recovery : public base_actor {
+class shard_recovery : public actors::base_actor {
  public:
-  shard_recovery(caf::actor_config& cfg, const shard_recovery_dependencies& shared) : base_actor(cfg), shared_(shared) {}
+  shard_recovery(caf::actor_config& cfg, const actors::recovery_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
     shared_.partners.is_recovering() ? void(shared_.journal.after_durable(this, recovery_is_on_disk{})) : greet_all({});
     return handle(
-        [this](const incoming<shard_greeting>& m) {
+        [this](const actors::incoming<shard_greeting>& m) {
           m.respond(
               {shared_.partners.known_of(m.from), shared_.journal.next_sequence(), storage::read_lost_records(*shared_.store.read())});
         },
-        [this](response_to<shard_greeting>& reply) {
+        [this](actors::response_to<shard_greeting>& reply) {
           if (greetings_.accept(reply)) handle_reply(reply.from, std::move(reply.what));
         },
-        [this](greet_partner m) {
-          if (m.delay.count() > 0) return send_after(caf::actor_cast<caf::actor>(this), m.delay, greet_partner{m.which});
+        [this](actors::greet_partner m) {
+          if (m.delay.count() > 0) return send_after(caf::actor_cast<caf::actor>(this), m.delay, actors::greet_partner{m.which});
           if (!pending_ || !greetings_.is_open(m.which)) greetings_.send(m.which, {});
         },
-        [this](recovery_is_on_disk) { continue_recovery(); }, [this](const incoming<recovery_inquiry>& m) { handle_inquiry(m); },
+        [this](recovery_is_on_disk) { continue_recovery(); }, [this](const actors::incoming<recovery_inquiry>& m) { handle_inquiry(m); },
         [this](const inquiry_is_answerable& m) { send_piece(m.inquiry); },
-        [this](response_to<recovery_inquiry>& piece) {
+        [this](actors::response_to<recovery_inquiry>& piece) {
           if (inquiries_.accept(piece)) handle_piece(piece.from, std::move(piece.what));
         },
         [this](const piece_is_recorded& m) { advance(m); },
@@ -117,12 +119,12 @@ class shard_recovery : public base_actor {
     const auto now = shared_.store.read();
     pending_ = storage::pending_recovery::read(*now);
     if (!pending_) return;
-    replies_.size() + 1 == place_.shards ? begin_exchanges(*now) : greet_all(partner_shards::recovery_purpose);
+    replies_.size() + 1 == place_.shards ? begin_exchanges(*now) : greet_all(actors::partner_shards::recovery_purpose);
   }
 
   void handle_reply(shard_id from, greeting_reply reply) {
     if (!pending_ || !shared_.partners.is_recovering()) return;
-    if (shared_.partners.is_foreign(from)) return greetings_.poll(from, {}, partner_shards::recovery_purpose);
+    if (shared_.partners.is_foreign(from)) return greetings_.poll(from, {}, actors::partner_shards::recovery_purpose);
     if (!replies_.try_emplace(from, std::move(reply)).second || replies_.size() + 1 < place_.shards) return;
     pending_->forks.empty() ? resume_journal() : begin_exchanges(*shared_.store.read());
   }
@@ -142,7 +144,7 @@ class shard_recovery : public base_actor {
     }
     const auto resumes_at = end + sequences_skipped;
 
-    std::vector<append_request> all;
+    std::vector<actors::append_request> all;
     all.push_back({.record = shared_.records.new_record({}), .not_before = resumes_at});
     for (const auto& c : shared_.system.contexts) {
       const auto is_here = [&](const context_declaration& of) { return of.microservice.shards(place_.shards).contains(place_.shard); };
@@ -159,7 +161,7 @@ class shard_recovery : public base_actor {
     all.back().derived.before_commit = [first = std::ranges::min(forks), resumes_at](storage::write_transaction& tx) {
       storage::put_lost_records(tx, first, resumes_at);
     };
-    std::vector<append_request*> together;
+    std::vector<actors::append_request*> together;
     together.reserve(all.size());
     for (auto& request : all) together.push_back(&request);
     if (!shared_.journal.append_all(together)) return quit();
@@ -212,7 +214,7 @@ class shard_recovery : public base_actor {
   // from another partner. A cause has a lower sequence than its effects, so the messages of all partners are merged by sequence. The merge
   // pauses when the next message of some partner is not yet known.
   void redeliver() {
-    lost_batches merged;
+    actors::lost_batches merged;
     const auto rank = [](const auto& e) {
       const auto& next = e.second.messages;
       return !next.empty() ? next.front().sequence : e.second.has_more ? 0 : std::numeric_limits<std::uint64_t>::max();
@@ -222,13 +224,13 @@ class shard_recovery : public base_actor {
       if (exchange.messages.empty()) break;
       const auto& m = exchange.messages.front();
       if (batches.empty() || batches.back().first != partner || batches.back().second.context != m.context)
-        batches.emplace_back(partner, message_batch{m.context, {}});
+        batches.emplace_back(partner, actors::message_batch{m.context, {}});
       batches.back().second.messages += m.encoded;
       exchange.messages.pop_front();
     }
     if (merged.by_sender.empty()) return;
-    merged.done = [self = caf::actor_cast<caf::actor>(this), number = ++redeliveries_](const batch_receipt&) {
-      send_to(self, redelivery_is_recorded{number});
+    merged.done = [self = caf::actor_cast<caf::actor>(this), number = ++redeliveries_](const actors::batch_receipt&) {
+      actors::send_to(self, redelivery_is_recorded{number});
     };
     redelivery_ = std::move(merged);
     send_redelivery();
@@ -239,7 +241,7 @@ class shard_recovery : public base_actor {
   void send_redelivery() {
     constexpr std::chrono::seconds repeat_after{1};
     send_to(shared_.directory.arrivals.get(), *redelivery_);
-    send_after(this, repeat_after, redelivery_is_overdue{redeliveries_});
+    actors::send_after(this, repeat_after, redelivery_is_overdue{redeliveries_});
   }
 
   // Sends the next request to each other shard that has more of its journal to search, or to which this shard has something to forward. A
@@ -253,15 +255,15 @@ class shard_recovery : public base_actor {
       // Send all entries that block aggregates before any commit decision. A decision releases locks, so in the other order a client's
       // retry could reach an aggregate that is neither locked nor blocked.
       e.inquiry.commit_decisions = e.entries.empty() ? take_for_inquiry(e.commit_decisions) : std::vector<recovered_commit_decision>();
-      inquiries_.send(partner, e.inquiry, partner_shards::recovery_purpose);
+      inquiries_.send(partner, e.inquiry, actors::partner_shards::recovery_purpose);
     }
   }
 
   void handle_piece(shard_id from, recovery_piece received) {
     const auto piece = std::make_shared<recovery_piece>(std::move(received));
-    append_request items{.on_durable = {[self = caf::actor_cast<caf::actor>(this), from, piece] {
-                           send_to(self, piece_is_recorded{from, piece});
-                         }}};
+    actors::append_request items{.on_durable = {[self = caf::actor_cast<caf::actor>(this), from, piece] {
+                                   actors::send_to(self, piece_is_recorded{from, piece});
+                                 }}};
     shared_.open_items.change(piece->new_entries, items);
     shared_.open_items.change(piece->stored_entries, items);
     shared_.journal.append(std::move(items));
@@ -304,7 +306,7 @@ class shard_recovery : public base_actor {
     if (v.coordinator == 0) shared_.transactions.with([&](kernel::protocol& shard) { shard.participant.on_abort(v.transaction); });
     return v.coordinator == 0 ||
            shared_.transactions.apply_commit_decision(v.transaction, {v.transaction.shard, v.coordinator}, v.participants,
-                                                      transaction_manager::predecessors::have_committed);
+                                                      actors::transaction_manager::predecessors::have_committed);
   }
 
   // The last step of a recovery: commits or drops this shard's intents (provisional changes of transactions across shards). This step comes
@@ -317,13 +319,13 @@ class shard_recovery : public base_actor {
     exchanges_.clear();
     commit_decisions_.clear();
     forwarded_.clear();
-    append_request done{.on_durable = {[shared = shared_, resumed_at = storage::end_of_lost_records(*shared_.store.read())] {
-                          shared.transactions.begin_epoch();
-                          shared.partners.end_recovery(resumed_at);
-                          telemetry::log(telemetry::level::info, "the shard is recovered",
-                                         {{"shard", describe_shard(shared.system, shared.settings.place)}});
-                          shared.on_recovered();
-                        }}};
+    actors::append_request done{.on_durable = {[shared = shared_, resumed_at = storage::end_of_lost_records(*shared_.store.read())] {
+                                  shared.transactions.begin_epoch();
+                                  shared.partners.end_recovery(resumed_at);
+                                  telemetry::log(telemetry::level::info, "the shard is recovered",
+                                                 {{"shard", describe_shard(shared.system, shared.settings.place)}});
+                                  shared.on_recovered();
+                                }}};
     done.derived.meta.emplace_back(storage::pending_recovery::key, "");
     shared_.journal.append(std::move(done));
   }
@@ -331,25 +333,25 @@ class shard_recovery : public base_actor {
   // The following functions run in a partner of the recovering shard. If they send no response, the recovering shard asks again, and
   // reports that it is waiting for this shard.
 
-  void handle_inquiry(const incoming<recovery_inquiry>& m) {
+  void handle_inquiry(const actors::incoming<recovery_inquiry>& m) {
     // If this shard is also recovering, it cannot apply a commit decision before its own journal has resumed.
     const auto own = m.what.commit_decisions.empty() ? std::nullopt : storage::pending_recovery::read(*shared_.store.read());
     if (own && own->forks.empty()) return;
     // Restart the running transactions that span shards. Otherwise one of them could commit after this shard's journal has been searched,
     // although the recovering shard has lost one of its steps.
     if (m.what.is_first) shared_.transactions.with([](kernel::protocol& shard) { shard.coordinator.abort_distributed(); });
-    append_request fences;
+    actors::append_request fences;
     shared_.open_items.change(m.what.entries, fences);
     // The loss may have removed an aggregate to which a row of this shard refers, or may have brought back a unique value.
     const bool checks_again = m.what.is_first && !storage::constrained_contexts(shared_.system, place_).empty();
     if (checks_again) fences.derived.meta.push_back(storage::request_constraint_checks(*shared_.store.read()));
     shared_.journal.append(std::move(fences));
-    if (checks_again) send_to(shared_.directory.constraint_checker.get(), constraint_checks_requested{});
+    if (checks_again) send_to(shared_.directory.constraint_checker.get(), actors::constraint_checks_requested{});
     if (std::ranges::all_of(m.what.commit_decisions, std::bind_front(&shard_recovery::apply_decision, this)))
       shared_.journal.after_durable(this, inquiry_is_answerable{m});
   }
 
-  void send_piece(const incoming<recovery_inquiry>& inquiry) const try {
+  void send_piece(const actors::incoming<recovery_inquiry>& inquiry) const try {
     const lost_record_search search{shared_.system, shared_.types, place_, inquiry.from, inquiry.what, shared_.time.wall()};
     inquiry.respond(search.next_piece(*shared_.store.read()));
   } catch (const std::exception& e) {
@@ -358,14 +360,14 @@ class shard_recovery : public base_actor {
                    {{"error", e.what()}});
   }
 
-  const shard_recovery_dependencies shared_;
+  const actors::recovery_dependencies shared_;
   const shard_position place_ = shared_.settings.place;
-  shard_requests<shard_greeting> greetings_{&shared_.network, address()};
-  shard_requests<recovery_inquiry> inquiries_{&shared_.network, address()};
+  actors::shard_requests<shard_greeting> greetings_{&shared_.network, address()};
+  actors::shard_requests<recovery_inquiry> inquiries_{&shared_.network, address()};
   std::optional<storage::pending_recovery> pending_;
   std::map<shard_id, greeting_reply> replies_;
   std::map<shard_id, partner_exchange> exchanges_;
-  std::optional<lost_batches> redelivery_;  // the messages that were delivered again, kept until they are recorded
+  std::optional<actors::lost_batches> redelivery_;  // the messages that were delivered again, kept until they are recorded
   std::uint64_t redeliveries_ = 0;
   // The transactions whose commit decisions forward_to_partners() has already handled. This shard has lost their coordinator records.
   std::set<storage::transaction_id> forwarded_;
@@ -373,10 +375,22 @@ class shard_recovery : public base_actor {
   std::vector<recovered_commit_decision> commit_decisions_;
 };
 
+class protocol final : public actors::recovery_port {
+ public:
+  caf::actor spawn(actors::base_actor& parent, const actors::recovery_dependencies& shared) const override {
+    return parent.spawn<shard_recovery, caf::monitored>(shared);
+  }
+  void route_messages(actors::request_endpoint& network, actors::handle_slot& receiver) const override {
+    actors::pass_to<shard_greeting>(receiver, network);
+    actors::pass_to<recovery_inquiry>(receiver, network);
+  }
+};
+
 }  // namespace
 
-caf::actor spawn_shard_recovery(base_actor& parent, const shard_recovery_dependencies& shared) {
-  return parent.spawn<shard_recovery, caf::monitored>(shared);
+const actors::recovery_port& shard_recovery_protocol() noexcept {
+  static const protocol only;
+  return only;
 }
 
-}  // namespace crema::actors
+}  // namespace crema::recovery

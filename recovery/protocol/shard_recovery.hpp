@@ -10,36 +10,13 @@
 // The shard's other actors start afterwards. Each step can be repeated after a crash.
 #pragma once
 
-#include <functional>
-#include <vector>
-
-#include "actors/dispatch/directory.hpp"
-#include "actors/dispatch/message_dispatcher.hpp"
-#include "actors/journal/record_clock.hpp"
-#include "actors/transactions/transaction_manager.hpp"
-#include "recovery/protocol/partner_shards.hpp"
-
 namespace crema::actors {
+class recovery_port;
+}
 
-struct greet_partner {
-  shard_id which = 0;
-  std::chrono::milliseconds delay{0};
-};
+namespace crema::recovery {
 
-struct shard_recovery_dependencies : shard_dependencies {
-  record_clock& records;
-  std::vector<context_status>& contexts;
-  message_dispatcher& dispatcher;
-  transaction_manager& transactions;
-  actors::directory& directory;
-  partner_shards& partners;
-  open_item_guard& open_items;
-  request_endpoint& network;
-  /// Called on any thread when the recovery is complete.
-  std::function<void()> on_recovered;
-};
+/// For actors::shard_environment::recovery.
+const actors::recovery_port& shard_recovery_protocol() noexcept;
 
-/// Spawns the actor as a child that `parent` monitors.
-caf::actor spawn_shard_recovery(base_actor& parent, const shard_recovery_dependencies& shared);
-
-}  // namespace crema::actors
+}  // namespace crema::recovery

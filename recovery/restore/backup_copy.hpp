@@ -11,32 +11,32 @@
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/node_store.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
 class backup_copy {
  public:
   using directories = std::vector<std::filesystem::path>;  ///< by shard
 
   /// Locks the target directories, and marks them as being restored. Throws storage_error: format (a target already has data), locked, io.
-  backup_copy(directories to, node_store_options options, const job_options& job);
+  backup_copy(directories to, storage::node_store_options options, const storage::job_options& job);
   /// Stops the copying, and deletes the copies that finish() has not moved into place.
   ~backup_copy();
 
   /// Starts copying in the background. The pages of `from` must be intact (page_check.hpp). The caller verifies the checksums of the
   /// values. start() and wait() throw storage_error: corrupt, format (LMDB rejects the file), full, io.
   void start(const directories& from);
-  void wait(const job_options& job);
+  void wait(const storage::job_options& job);
   /// Moves the copies into place, and opens them as a node's data. Call this after wait(). The copies belong to no log and no cluster, and
   /// no node serves them before end_initialization().
-  std::vector<std::unique_ptr<store>> finish();
+  std::vector<std::unique_ptr<storage::store>> finish();
 
  private:
   const directories to_;
-  const node_store_options options_;
-  std::deque<directory_lock> locks_;
+  const storage::node_store_options options_;
+  std::deque<storage::directory_lock> locks_;
   std::uint64_t bytes_ = 0;  // the total size of the backup's data files
   std::stop_source stop_;
-  pipeline_stage stage_;
+  storage::pipeline_stage stage_;
 };
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

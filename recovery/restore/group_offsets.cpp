@@ -8,11 +8,11 @@
 #include "storage/tables/format.hpp"
 #include "storage/tables/offset_jumps.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
 namespace {
 
-std::string offsets_prefix() { return std::string(feed_notes_prefix) + group_offsets_prefix; }
+std::string offsets_prefix() { return std::string(storage::feed_notes_prefix) + group_offsets_prefix; }
 
 // Returns the offset at which the numbering of events last resumed after a recovery, at or before `sequence`. Returns 0 if the numbering
 // has never jumped.
@@ -25,13 +25,14 @@ std::uint64_t last_jump_up_to(const std::vector<feed::offset_jump>& jumps, std::
 
 }  // namespace
 
-std::size_t group_offsets::reader::partition_of(const journal_record& r, shard_position in) const noexcept {
+std::size_t group_offsets::reader::partition_of(const storage::journal_record& r, shard_position in) const noexcept {
   return parts == 1 ? 0 : std::size_t{in.shard} * parts + feed::bucket_of(r.subject.id, in.shards) % parts;
 }
 
-group_offsets::group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards) : shards_(shards) {
+group_offsets::group_offsets(const storage::snapshot& first_shard, const system_declaration& system, shard_change shards)
+    : shards_(shards) {
   const auto prefix = offsets_prefix();
-  const auto at = first_shard.open(table::meta);
+  const auto at = first_shard.open(storage::table::meta);
   for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
     add_group(std::string(at->key().substr(prefix.size())), feed::decode_offsets(at->value()), system);
 }
@@ -65,7 +66,7 @@ void group_offsets::add_group(const std::string& group, const feed::offset_map& 
   }
 }
 
-void group_offsets::add_shard(const snapshot& old, std::uint64_t end) {
+void group_offsets::add_shard(const storage::snapshot& old, std::uint64_t end) {
   const auto shard = static_cast<shard_id>(jumps_.size());
   const auto& jumps = jumps_.emplace_back(read_offset_jumps(old));
   for (auto& one : readers_) {
@@ -75,7 +76,7 @@ void group_offsets::add_shard(const snapshot& old, std::uint64_t end) {
   }
 }
 
-void group_offsets::add_old_record(const journal_record& r, shard_id in) {
+void group_offsets::add_old_record(const storage::journal_record& r, shard_id in) {
   const auto offset = r.sequence * shards_.before + in;
   for (auto& one : readers_) {
     if (!one.reads(r)) continue;
@@ -90,7 +91,7 @@ void group_offsets::add_old_record(const journal_record& r, shard_id in) {
   }
 }
 
-void group_offsets::add_new_record(const journal_record& r, shard_id in) {
+void group_offsets::add_new_record(const storage::journal_record& r, shard_id in) {
   for (auto& one : readers_) {
     if (!one.reads(r) || r.events.empty()) continue;
     const auto found = one.read_in_record.extract({r.subject.context, r.subject.id, r.version});
@@ -108,13 +109,14 @@ bool group_offsets::keeps_metadata(const reader& r, std::size_t partition) const
 
 // If the restore has moved events between partitions, the consumer group gets an offset in every partition. Otherwise a Kafka client might
 // start at the end of a partition that has no offset, and skip events.
-void group_offsets::write(write_transaction& first_shard) const {
+void group_offsets::write(storage::write_transaction& first_shard) const {
   std::map<std::string, feed::offset_map> by_group;
   for (const auto& r : readers_)
     for (std::uint32_t p = 0; p < r.now.size(); ++p)
       if (shards_.moves() || r.committed[p])
         by_group[r.group][{r.topic, p}] = {r.now[p].offset, keeps_metadata(r, p) ? r.committed[p]->metadata : std::string()};
-  for (const auto& [group, offsets] : by_group) first_shard.put(table::meta, offsets_prefix() + group, feed::encode_offsets(offsets));
+  for (const auto& [group, offsets] : by_group)
+    first_shard.put(storage::table::meta, offsets_prefix() + group, feed::encode_offsets(offsets));
 }
 
 std::vector<std::string> group_offsets::not_kept() const {
@@ -131,4 +133,4 @@ std::vector<std::string> group_offsets::not_kept() const {
   return all;
 }
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

@@ -19,21 +19,21 @@
 #include "storage/layout/record.hpp"
 #include "storage/store.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
 class group_offsets {
  public:
   /// `first_shard` is shard 0 of the data being restored, which stores the groups' offsets.
-  group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards);
+  group_offsets(const storage::snapshot& first_shard, const system_declaration& system, shard_change shards);
 
   /// Call this for each shard of the old data, in order, before any record. `end` is the shard's first sequence that is not kept.
-  void add_shard(const snapshot& old, std::uint64_t end);
+  void add_shard(const storage::snapshot& old, std::uint64_t end);
   /// Call both functions for each record that is kept, in order: add_old_record() with the record as it was stored, and add_new_record()
   /// with the record as the restored data store it.
-  void add_old_record(const journal_record& r, shard_id in);
-  void add_new_record(const journal_record& r, shard_id in);
+  void add_old_record(const storage::journal_record& r, shard_id in);
+  void add_new_record(const storage::journal_record& r, shard_id in);
 
-  void write(write_transaction& first_shard) const;
+  void write(storage::write_transaction& first_shard) const;
   /// Describes what could not be kept, as phrases for restore_report::not_kept.
   std::vector<std::string> not_kept() const;
 
@@ -60,10 +60,10 @@ class group_offsets {
     std::vector<feed::offset_jump> merged_jumps = {};
     std::uint64_t complete_before = std::numeric_limits<std::uint64_t>::max();
 
-    bool reads(const journal_record& r) const noexcept {
+    bool reads(const storage::journal_record& r) const noexcept {
       return !r.events.empty() && (context == nullptr || context->index == r.subject.context);
     }
-    std::size_t partition_of(const journal_record& r, shard_position in) const noexcept;
+    std::size_t partition_of(const storage::journal_record& r, shard_position in) const noexcept;
   };
 
   void add_group(const std::string& group, const feed::offset_map& offsets, const system_declaration& system);
@@ -75,4 +75,4 @@ class group_offsets {
   std::vector<std::string> unknown_topics_;  // phrases for not_kept(), about topics that this system does not have
 };
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

@@ -15,7 +15,7 @@
 #include "storage/layout/record.hpp"
 #include "storage/layout/shard_map.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
 struct shard_change {
   shard_id before = 1, after = 1;  ///< the number of shards before and after the restore
@@ -25,12 +25,13 @@ struct shard_change {
   bool moves() const noexcept { return before != after || keys_change; }
 };
 
-using record_consumer = std::function<void(journal_record, shard_id)>;
+using record_consumer = std::function<void(storage::journal_record, shard_id)>;
 
 /// `read(consumer, is_last)` must pass the records of all shards to the consumer, in the order of their events. It is called up to three
 /// times. During the last call, `write` receives each record with its new shard. Throws storage_error (unsupported) if the shard of an
 /// aggregate cannot be determined.
-restored_placement redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
-                                const std::function<void(const record_consumer&, bool is_last)>& read, const record_consumer& write);
+storage::restored_placement redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
+                                         const std::function<void(const record_consumer&, bool is_last)>& read,
+                                         const record_consumer& write);
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

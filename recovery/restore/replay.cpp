@@ -8,9 +8,9 @@
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
-replay::replay(store& to, const system_declaration& system, const job_options& job, onto target)
+replay::replay(storage::store& to, const system_declaration& system, const storage::job_options& job, onto target)
     : to_(to),
       system_(system),
       journal_(to, system),
@@ -24,10 +24,10 @@ replay::replay(store& to, const system_declaration& system, const job_options& j
     for (auto& ids : used_) ids.add_all_up_to(std::numeric_limits<std::uint64_t>::max());
 }
 
-void replay::handle(batched_record r) {
+void replay::handle(storage::batched_record r) {
   end_ = std::max(end_, r.record->sequence + r.record->width());
   unsubmitted_.push_back(std::move(r));
-  if (unsubmitted_.size() == record_batch_size) submit_batch();
+  if (unsubmitted_.size() == storage::record_batch_size) submit_batch();
 }
 
 std::optional<std::string> replay::finish() {
@@ -40,15 +40,15 @@ std::optional<std::string> replay::finish() {
 }
 
 void replay::submit_batch() {
-  const auto records = std::make_shared<record_batch>(std::exchange(unsubmitted_, {}));
-  unsubmitted_.reserve(record_batch_size);
+  const auto records = std::make_shared<storage::record_batch>(std::exchange(unsubmitted_, {}));
+  unsubmitted_.reserve(storage::record_batch_size);
   if (views_) views_->handle(records);
   deriver_.post([this, records] {
     for (auto& r : *records) add(r.record, r.body);
   });
 }
 
-void replay::add(const std::shared_ptr<journal_record>& r, std::string_view stored_body) {
+void replay::add(const std::shared_ptr<storage::journal_record>& r, std::string_view stored_body) {
   constexpr std::size_t records_per_commit = 2048;
   auto& item = open_.items.emplace_back();
   item.record = r;
@@ -78,7 +78,7 @@ replay::aggregate& replay::find(const context_declaration& context, std::uint64_
     const auto now = to_.read();
     if (auto row = read_row(*now, *context.state, context.resource->id, id))
       a = {std::move(row->row), row->version, false, row->created};
-    else if (auto archived = read_row(*now, *context.state, archive_of(context.id), id))
+    else if (auto archived = read_row(*now, *context.state, storage::archive_of(context.id), id))
       a = {std::move(archived->row), archived->version, true, archived->created};
   }
   used_[context.index].add(id);
@@ -86,21 +86,21 @@ replay::aggregate& replay::find(const context_declaration& context, std::uint64_
   return a;
 }
 
-void replay::derive(commit_item& item, const journal_record& r) {
+void replay::derive(storage::commit_item& item, const storage::journal_record& r) {
   const auto& context = system_.contexts[r.subject.context];
   if (context.state == nullptr)
-    throw storage_error(storage_errc::corrupt,
-                        "record " + std::to_string(r.sequence) + " of the journal belongs to the context '" + context.name +
-                            "', which has no aggregates in this program; restore with the program that wrote the data");
+    throw storage::storage_error(storage::storage_errc::corrupt,
+                                 "record " + std::to_string(r.sequence) + " of the journal belongs to the context '" + context.name +
+                                     "', which has no aggregates in this program; restore with the program that wrote the data");
   auto& a = find(context, r.subject.id);
   if (a.version == 0 && !r.events.empty() && keeps_times_) a.created = r.at;
-  const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
+  const storage::aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
   if (r.events.empty()) return derive_same_row(item, before);
   auto next = context.state->copy(a.state.data());
-  fold(context, next.get(), r.events);
+  storage::fold(context, next.get(), r.events);
   const value after(*context.state, std::move(next));
   derive_rows(item, before, after, r.version);
   a = {after, r.version, context.archived && context.archived(after.data()), a.created};
 }
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

@@ -5,7 +5,7 @@
 
 #include "storage/kv/directory/not_current.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
 namespace {
 
@@ -21,14 +21,14 @@ std::ptrdiff_t count_entries(const std::filesystem::path& directory) {
   std::error_code error;
   std::ptrdiff_t count = 0;
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error))
-    count += 1 + (at->path().filename().string().starts_with(shard_directory_prefix) ? count_entries(at->path()) : 0);
+    count += 1 + (at->path().filename().string().starts_with(storage::shard_directory_prefix) ? count_entries(at->path()) : 0);
   return error ? -1 : count;
 }
 
 bool has_data_file(const std::filesystem::path& directory) {
-  for (std::size_t shard = 0; shard < shards_in(directory); ++shard)
-    if (std::filesystem::exists(directory / name_of_shard(shard) / data_file_name)) return true;
-  return std::filesystem::exists(directory / data_file_name);
+  for (std::size_t shard = 0; shard < storage::shards_in(directory); ++shard)
+    if (std::filesystem::exists(directory / storage::name_of_shard(shard) / storage::data_file_name)) return true;
+  return std::filesystem::exists(directory / storage::data_file_name);
 }
 
 }  // namespace
@@ -41,15 +41,15 @@ restore_destination::restore_destination(std::filesystem::path directory)
     : directory_(std::move(directory)), is_new_(!std::filesystem::exists(directory_)) {
   const bool was_marked = is_being_restored(directory_);
   if (!was_marked && has_data_file(directory_))
-    throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
+    storage::throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
   const auto mark = staging_folder(directory_);
-  make_private_directories(mark);
+  storage::make_private_directories(mark);
   lock_.emplace(mark);
   if (!was_marked) {
     entries_before_ = count_entries(directory_);
     return;
   }
-  for (auto shard = shards_in(directory_); shard-- > 0;) std::filesystem::remove_all(directory_ / name_of_shard(shard));
+  for (auto shard = storage::shards_in(directory_); shard-- > 0;) std::filesystem::remove_all(directory_ / storage::name_of_shard(shard));
   for (const auto& entry : std::vector<std::filesystem::path>(std::filesystem::directory_iterator(mark), {}))
     if (std::filesystem::is_directory(entry)) std::filesystem::remove_all(entry);
 }
@@ -66,12 +66,12 @@ restore_destination::~restore_destination() {
 
 void restore_destination::finish() {
   std::filesystem::remove_all(staging_folder(directory_));
-  sync_path(directory_);
+  storage::sync_path(directory_);
   lock_.reset();
 }
 
 void require_finished_restore(const std::filesystem::path& directory) {
-  if (is_being_restored(directory)) throw unfinished_restore_error();
+  if (is_being_restored(directory)) throw storage::unfinished_restore_error();
 }
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

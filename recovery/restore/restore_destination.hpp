@@ -8,7 +8,7 @@
 
 #include "storage/kv/directory/data_directory.hpp"
 
-namespace crema::storage {
+namespace crema::recovery {
 
 class restore_destination {
  public:
@@ -34,10 +34,10 @@ class restore_destination {
   // The number of directory entries before the restore, including the `.restoring` folder. It is nullopt if an earlier attempt left that
   // folder.
   std::optional<std::ptrdiff_t> entries_before_;
-  std::optional<directory_lock> lock_;  // held until finish()
+  std::optional<storage::directory_lock> lock_;  // held until finish()
 };
 
 /// Throws unfinished_restore_error() if a restore into this directory has not finished.
 void require_finished_restore(const std::filesystem::path& directory);
 
-}  // namespace crema::storage
+}  // namespace crema::recovery

@@ -8,8 +8,6 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/text.hpp"
-#include "recovery/tables/restore_marks.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/backup/are_apart.hpp"
 #include "storage/backup/data_copy.hpp"
 #include "storage/backup/end_marker.hpp"
@@ -23,6 +21,8 @@
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/restore_marks.hpp"
+#include "storage/tables/timeline.hpp"
 
 namespace crema::storage {
 

@@ -10,7 +10,6 @@
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
 #include "core/queries/constraints.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/erasure/conditional_changes.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/open_records.hpp"
@@ -18,6 +17,7 @@
 #include "storage/tables/constraint_progress.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/projection.hpp"
+#include "storage/tables/timeline.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

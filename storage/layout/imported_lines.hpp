@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/import/line_run.hpp"
+#include "core/ports/line_run.hpp"
 #include "core/queries/stored.hpp"
 #include "storage/store.hpp"
 

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "storage/integrity/page_damage.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/maintenance/page_damage.hpp"
 #include "storage/node_store.hpp"
 #include "storage/write_set.hpp"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/declaration/schema.hpp"
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/verify_parts.hpp"

@@ -12,8 +12,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/invariant_sums.hpp"
-#include "recovery/tables/open_items.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/layout/schedule_marks.hpp"
@@ -24,6 +23,7 @@
 #include "storage/maintenance/verify_constraints.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/open_items.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/stored_invariants.hpp"
 
@@ -620,14 +620,6 @@ verify_report rebuild_and_verify(store& s, const system_declaration& system, con
   check_format(*s.read(), system);
   rebuild_views(s, system, job);
   return verify(s, system, job);
-}
-
-void throw_integrity_error(const std::string& integrity_warning, const verify_report& report) {
-  throw storage_error(storage_errc::corrupt,
-                      integrity_warning + ", and it is incomplete. The first of " + std::to_string(report.faults_total) +
-                          " faults: " + report.faults.front() +
-                          with_program_name(" 'crema verify' lists all faults. If you have a backup, run 'crema recover'. Otherwise, "
-                                            "'crema restore' creates a new data directory from the readable part of the journal."));
 }
 
 void check_integrity(store& s, const system_declaration& system, const job_options& job) {

@@ -5,14 +5,14 @@
 #include <deque>
 #include <limits>
 
-#include "recovery/restore/restore_cut.hpp"
-#include "recovery/tables/open_items.hpp"
 #include "storage/erasure/personal_data.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
+#include "storage/maintenance/restore_cut.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
+#include "storage/tables/open_items.hpp"
 #include "storage/tables/stored_invariants.hpp"
 
 namespace crema::storage {

@@ -11,14 +11,14 @@
 #include <utility>
 
 #include "core/encoding/wire.hpp"
-#include "core/queries/condition.hpp"
 #include "core/queries/constraint_violations.hpp"
 #include "core/queries/constraints.hpp"
-#include "recovery/tables/epoch_history.hpp"
+#include "core/reports/condition.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/spill_memory.hpp"
 #include "storage/states/state_rebuild.hpp"
+#include "storage/tables/epoch_history.hpp"
 
 namespace crema::storage {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "core/encoding/codec.hpp"
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/states/row_differences.hpp"
 #include "storage/tables/derived_catalog.hpp"

@@ -9,15 +9,15 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/values/nested.hpp"
-#include "recovery/tables/lost_records.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/not_current.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/constraint_progress.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/line_checksums.hpp"
+#include "storage/tables/lost_records.hpp"
 #include "storage/tables/stored_schema.hpp"
+#include "storage/tables/timeline.hpp"
 
 namespace crema::storage {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/layout/shard_map.hpp"
 #include "storage/store.hpp"
 

@@ -9,7 +9,7 @@
 
 #include <crema/external/http_message.hpp>
 #include "core/encoding/json.hpp"
-#include "core/queries/declared_sums.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "http/resources/paging.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/global_view.hpp"

@@ -10,7 +10,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/maintenance/maintenance.hpp"

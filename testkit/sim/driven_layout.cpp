@@ -12,8 +12,8 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/simulated_import.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
 
 namespace crema::sim {
 

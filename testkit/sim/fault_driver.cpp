@@ -9,7 +9,7 @@
 #include <stdexcept>
 
 #include "actors/supervision/services.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/node_steps.hpp"
 
 namespace crema::sim {
 

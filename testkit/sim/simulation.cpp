@@ -15,10 +15,10 @@
 #include "testkit/sim/data_at_end.hpp"
 #include "testkit/sim/external_world.hpp"
 #include "testkit/sim/fault_driver.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/serializability.hpp"
 #include "testkit/sim/simulated_clients.hpp"
 #include "testkit/sim/simulated_import.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
 #include "testkit/sim/tokens.hpp"
 

@@ -5,8 +5,8 @@
 #include <boost/beast/http/error.hpp>
 
 #include "core/base/process/sender_quarantine.hpp"
-#include "core/queries/current_reads.hpp"
-#include "core/queries/unknown_outcome.hpp"
+#include "core/reads/current_reads.hpp"
+#include "core/reads/unknown_outcome.hpp"
 #include "http/connection/parser.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/message/forwarded.hpp"

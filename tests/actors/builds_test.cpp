@@ -478,7 +478,7 @@ TEST_CASE("builds: verify, a restore and a rebuild of the views are right with a
   CHECK(std::ranges::count_if(report.notes, [](const auto& note) { return note.starts_with("/sales "); }) == 1);
 
   const disk_ptr restored = storage::make_memory_store();
-  storage::restore(*disk, *restored, system, 77, {}, quiet);
+  recovery::restore(*disk, *restored, system, 77, {}, quiet);
   CHECK(storage::unfinished_builds(*restored->read()).empty());
   CHECK(storage::rebuild_and_verify(*disk, system, quiet).faults == std::vector<std::string>{});
   for (const auto& data : {restored, disk}) {

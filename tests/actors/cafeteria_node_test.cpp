@@ -7,9 +7,9 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
-#include "recovery/tables/timeline.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/timeline.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/support/observed_store.hpp"
 

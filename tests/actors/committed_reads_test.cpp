@@ -5,10 +5,10 @@
 #include "actors/transactions/remote/ask_message.hpp"
 #include "app/client/node_client.hpp"
 #include "cluster/facade/intent_resolver.hpp"
-#include "cluster/facade/shard_router.hpp"
+#include "cluster/router/shard_router.hpp"
 #include "core/declaration/microservices.hpp"
-#include "core/queries/row_lookup.hpp"
-#include "core/queries/unknown_outcome.hpp"
+#include "core/reads/row_lookup.hpp"
+#include "core/reads/unknown_outcome.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::committed_reads_test {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "recovery/tables/timeline.hpp"
+#include "storage/tables/timeline.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing {

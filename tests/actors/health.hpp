@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing {

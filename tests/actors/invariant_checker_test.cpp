@@ -6,7 +6,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "core/encoding/codec.hpp"
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "tests/actors/health.hpp"

@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/supervision/services.hpp"
-#include "recovery/tables/timeline.hpp"
+#include "storage/tables/timeline.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 #include "tests/actors/stepped_shards.hpp"

@@ -66,16 +66,16 @@ void stepped_shards::restart_with(system_declaration system) {
   start(std::exchange(stores_, {}), time);
 }
 
-storage::restore_report stepped_shards::restore(shard_id shards, const storage::restore_target& upto,
-                                                const std::vector<std::string>& forget) {
+recovery::restore_report stepped_shards::restore(shard_id shards, const recovery::restore_target& upto,
+                                                 const std::vector<std::string>& forget) {
   for (auto& n : nodes_) n->crash();
   const auto time = now();
   message_route_.clear();
   nodes_.clear();
   auto to = empty_stores(shards);
-  const auto report = storage::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet, time);
-  if (const auto erasures = storage::erasures_to_restore(storage::data_source(stores_), erasure_list, shards, "secret"); !erasures.empty())
-    storage::restore_erasures(storage::data_target(to), system_, erasures, time);
+  const auto report = recovery::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet, time);
+  if (const auto erasures = recovery::erasures_to_restore(storage::data_source(stores_), erasure_list, shards, "secret"); !erasures.empty())
+    recovery::restore_erasures(storage::data_target(to), system_, erasures, time);
   if (!forget.empty()) testing::forget_offline(storage::data_target(to), system_, forget);
   start(std::move(to), time);
   verify();

@@ -13,7 +13,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "core/base/process/watchdog.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "testkit/rules/map_rows.hpp"

@@ -11,9 +11,9 @@
 #include "actors/reference/reference_message.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "cluster/health/node_health_report.hpp"
-#include "cluster/host/host_requests.hpp"
-#include "cluster/host/members/membership.hpp"
-#include "cluster/host/repair/state_comparison.hpp"
+#include "cluster/host/context/host_requests.hpp"
+#include "cluster/host/context/membership.hpp"
+#include "cluster/host/state/state_comparison.hpp"
 #include "cluster/replica.hpp"
 #include "cluster/transport/frame.hpp"
 #include "cluster/transport/settings_comparison.hpp"
@@ -141,8 +141,8 @@ TEST_CASE("layout: given a message between the actors of two shards, then it has
         "00 00 02 0800000000000000 00 05 06 07 0a 01 02 0800000000000000 02 03 04 05 06 07");
   check(actors::reference_message{.valid_up_to = 9, .in_flight = {{{1, 2, 3}, {4, 5, 6}}}},
         "09 01 01 02 03 0400000000000000 0500000000000000 0600000000000000");
-  check(actors::recovery_inquiry{true, 1, 2, "a", {}, {{3, {{4, 5}}}}, {{"k", "v"}}}, "01 01 02 0161 00 01016b0176 00 03 010405");
-  check(actors::recovery_piece{5, "a", true, {}, {{stored_id{3}, 4, "m"}}, {{"k", "v"}}}, "05 0161 01 00 01016b0176 00 03 04 016d");
+  check(recovery::recovery_inquiry{true, 1, 2, "a", {}, {{3, {{4, 5}}}}, {{"k", "v"}}}, "01 01 02 0161 00 01016b0176 00 03 010405");
+  check(recovery::recovery_piece{5, "a", true, {}, {{stored_id{3}, 4, "m"}}, {{"k", "v"}}}, "05 0161 01 00 01016b0176 00 03 04 016d");
 }
 
 }  // namespace crema::cluster::byte_layout_test

@@ -1,5 +1,5 @@
 // The cluster status that a node reports, including problems.
-#include "cluster/host/cluster_status.hpp"
+#include "cluster/host/context/cluster_status.hpp"
 #include <crema/declaration.hpp>
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "cluster/host/reads/linearizable_reads.hpp"
+#include "cluster/host/state/linearizable_reads.hpp"
 
 #include <catch2/catch.hpp>
 #include "cluster/host/reads/leader_lease.hpp"

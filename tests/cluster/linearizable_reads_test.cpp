@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "cluster/host/reads/linearizable_reads.hpp"
+#include "cluster/host/state/linearizable_reads.hpp"
 
 namespace crema::cluster::linearizable_reads_test {
 

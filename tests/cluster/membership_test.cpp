@@ -1,5 +1,5 @@
 // Cluster membership as seen by the leader, with injected times.
-#include "cluster/host/members/membership.hpp"
+#include "cluster/host/context/membership.hpp"
 
 #include <catch2/catch.hpp>
 

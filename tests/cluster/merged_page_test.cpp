@@ -1,5 +1,5 @@
 // Pages of one store and of several, against a model that filters and sorts all rows.
-#include "cluster/facade/merged_page.hpp"
+#include "cluster/router/merged_page.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "cluster/host/members/membership.hpp"
+#include "cluster/host/context/membership.hpp"
 
 #include <catch2/catch.hpp>
 #include <map>

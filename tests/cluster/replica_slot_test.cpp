@@ -1,11 +1,11 @@
-#include "cluster/host/replication/replica_slot.hpp"
+#include "cluster/host/context/replica_slot.hpp"
 
 #include <catch2/catch.hpp>
 #include <cerrno>
 #include <filesystem>
 #include <functional>
 
-#include "cluster/host/members/membership.hpp"
+#include "cluster/host/context/membership.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/disk/scratch_disk.hpp"

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "cluster/host/members/membership.hpp"
+#include "cluster/host/context/membership.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"

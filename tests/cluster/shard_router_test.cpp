@@ -1,4 +1,4 @@
-#include "cluster/facade/shard_router.hpp"
+#include "cluster/router/shard_router.hpp"
 
 #include <catch2/catch.hpp>
 #include <random>

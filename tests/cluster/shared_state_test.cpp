@@ -1,5 +1,5 @@
 // Readers of a replica's state when a newer state replaces it.
-#include "cluster/host/reads/shared_state.hpp"
+#include "cluster/host/state/shared_state.hpp"
 
 #include <catch2/catch.hpp>
 #include <future>

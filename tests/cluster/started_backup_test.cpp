@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/replica.hpp"
-#include "recovery/tables/restore_marks.hpp"
+#include "storage/tables/restore_marks.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/cluster/small_store.hpp"
 

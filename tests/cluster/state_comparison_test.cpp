@@ -1,5 +1,5 @@
 // Replicas hash the same chunks of their states, and the majority decides.
-#include "cluster/host/repair/state_comparison.hpp"
+#include "cluster/host/state/state_comparison.hpp"
 
 #include <catch2/catch.hpp>
 #include <vector>

@@ -10,7 +10,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "cluster/node/node.hpp"
 #include "cluster/node/system_environment.hpp"
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/constraints/mail_order.hpp"

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 #include "http/access/quota_report.hpp"
 #include "http/message/forwarded.hpp"
 

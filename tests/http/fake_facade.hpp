@@ -14,8 +14,8 @@
 #include <crema/system_builder.hpp>
 #include "core/base/telemetry/span_excerpt.hpp"
 #include "core/ports/system_facade.hpp"
-#include "core/queries/health_report.hpp"
 #include "core/queries/row_order.hpp"
+#include "core/reports/health_report.hpp"
 
 namespace fake {
 

@@ -19,7 +19,7 @@ def unnamed_in(source):
 def test_messages_use_the_name_of_the_program():
     files = [file for folder in ENGINE for file in (REPOSITORY / folder).rglob("*.[ch]pp")]
     assert len(files) > 100
-    files.remove(REPOSITORY / "core/queries/condition.cpp")  # its table of remedies is wrapped where it is read
+    files.remove(REPOSITORY / "core/reports/condition.cpp")  # its table of remedies is wrapped where it is read
     found = [f"{file.relative_to(REPOSITORY)}: {token[0]}" for file in files for token in unnamed_in(file.read_text(encoding="utf-8"))]
     assert found == [], "wrap these in with_program_name()"
 

@@ -330,8 +330,8 @@ class backup_check {
     storage::data_source source(from);
     source.cut = storage::choose_cut(source, *system_);
     const storage::data_target restored(to);
-    const auto report = storage::restore(source, restored, *system_, 1, {}, quietly);
-    const auto erasures = storage::erasures_to_restore(source, erasure_lists.str(), shards_, "secret");
+    const auto report = recovery::restore(source, restored, *system_, 1, {}, quietly);
+    const auto erasures = recovery::erasures_to_restore(source, erasure_lists.str(), shards_, "secret");
     for (const auto& s : to)
       for (const auto& fault : storage::verify(*s, *system_, quietly).faults) out_.found.add("in restored data: ", fault);
     if (shards_ > 1 && report.inconsistent.empty())
@@ -343,7 +343,7 @@ class backup_check {
   // A person counts as erased if the node that serves the data has still to do it.
   void check_customers(const storage::data_target& restored, const storage::erasures_by_id& erasures) {
     const auto types = system_->catalog();
-    const auto unfinished = storage::restore_erasures(restored, *system_, erasures, {1});
+    const auto unfinished = recovery::restore_erasures(restored, *system_, erasures, {1});
     std::string orders;
     for (const auto* const s : restored)
       storage::journal_follower(types).for_each(*s->read(), [&](const storage::record_ptr& r) {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "app/commands/offline.hpp"
+#include "app/commands/recover.hpp"
 #include "core/declaration/microservices.hpp"
-#include "recovery/commands/recover.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::sim {

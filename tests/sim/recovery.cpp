@@ -5,14 +5,14 @@
 #include <list>
 #include <sstream>
 
+#include "app/commands/recover.hpp"
 #include "core/declaration/microservices.hpp"
 #include "examples/bank/src/system.hpp"
-#include "recovery/commands/recover.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/format.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/request_record.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
 #include "tests/sim/bank_audit.hpp"
 #include "tests/sim/cluster_backup.hpp"
 #include "tests/sim/lost_disks.hpp"

@@ -14,7 +14,7 @@
 #include "storage/layout/layout.hpp"
 #include "testkit/local_shards.hpp"
 #include "testkit/seeds.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/transport.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/sim/workloads.hpp"
@@ -281,8 +281,8 @@ class twins {
       out_.dead_letters += d->read()->count(storage::table::deadletters);
     }
     auto made = empty_disks(1 + random_.below(4));
-    storage::restore(storage::data_source(data), storage::data_target(made), restored_->system(), 1 + random_.below(1ULL << 60U), {},
-                     quiet);
+    recovery::restore(storage::data_source(data), storage::data_target(made), restored_->system(), 1 + random_.below(1ULL << 60U), {},
+                      quiet);
     original_ = start(std::move(data));
     restored_ = start(std::move(made));
     REQUIRE(restored_->found_stopped == original_->found_stopped);
@@ -390,7 +390,7 @@ TEST_CASE("restored: given a dead request that its caller has repeated, when the
 
   const auto one = system->stop();
   auto two = empty_disks(2);
-  storage::restore(storage::data_source(one), storage::data_target(two), system->system(), 1, {}, quiet);
+  recovery::restore(storage::data_source(one), storage::data_target(two), system->system(), 1, {}, quiet);
   system = start(std::move(two));
   const auto outcomes = system->replay_dead_letters();
   REQUIRE(outcomes.size() == 1);

@@ -15,17 +15,17 @@
 #include "actors/supervision/services.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
 #include "recovery/restore/restore.hpp"
-#include "recovery/restore/restore_cut.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/open_records.hpp"
+#include "storage/maintenance/restore_cut.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/checks.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/virtual_node.hpp"
 #include "tests/sim/faulty_cluster.hpp"
 #include "tests/sim/people_who_call.hpp"
@@ -499,7 +499,7 @@ class world {
       }
     shard_stores disks(plan_.shards = into);
     for (auto& d : disks) d = storage::make_memory_store();
-    storage::restore(storage::data_source(copies), storage::data_target(disks), people_who_call(), plan_.seed, {}, quiet);
+    recovery::restore(storage::data_source(copies), storage::data_target(disks), people_who_call(), plan_.seed, {}, quiet);
     begin(std::move(disks));
     answered_ = answered;
     people_ = people;

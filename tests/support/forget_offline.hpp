@@ -13,7 +13,7 @@ inline bool forget_offline(const storage::data_target& shards, const system_decl
   auto asked = *storage::parse_subjects(system, subjects);
   asked.id = asked.secret = "1";
   asked.shards.resize(shards.size());
-  return storage::restore_erasures(shards, system, {{asked.id, asked}}, {1}) == 0;
+  return recovery::restore_erasures(shards, system, {{asked.id, asked}}, {1}) == 0;
 }
 
 }  // namespace crema::testing

@@ -6,7 +6,7 @@
 #include <crema/sender.hpp>
 #include <crema/system_builder.hpp>
 #include <crema/testing/simulation.hpp>
-#include "cluster/facade/added_page.hpp"
+#include "cluster/router/added_page.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/row_order.hpp"
 #include "testkit/rng.hpp"

@@ -187,18 +187,13 @@ function(crema_unit name)
   endforeach()
 endfunction()
 
-# crema_library(folder WITH … LINKS … PRIVATE_LINKS … APART … HOT … SELDOM): every .cpp below the folder, as one library; a/b is the target a_b.
-# WITH: the subfolders of recovery/ that belong to this layer.
+# crema_library(folder LINKS … PRIVATE_LINKS … APART … HOT … SELDOM): every .cpp below the folder, as one library; a/b is the target a_b.
 # APART: the files whose paths in the folder begin with one of these are a second unit, because they include other headers than the rest.
 # SELDOM: see crema_seldom.
 # HOT: these files are compiled with -O3, each by itself: in a large unit, the compiler soon stops inlining.
 function(crema_library folder)
-  cmake_parse_arguments(arg SELDOM "" "WITH;LINKS;PRIVATE_LINKS;APART;HOT" ${ARGN})
-  set(sources "")
-  foreach(part ${folder} ${arg_WITH})
-    crema_sources(part_sources ${PROJECT_SOURCE_DIR} ${part} *.cpp)
-    list(APPEND sources ${part_sources})
-  endforeach()
+  cmake_parse_arguments(arg SELDOM "" "LINKS;PRIVATE_LINKS;APART;HOT" ${ARGN})
+  crema_sources(sources ${PROJECT_SOURCE_DIR} ${folder} *.cpp)
   set_property(GLOBAL APPEND PROPERTY crema_folders ${folder})
   string(REPLACE / _ name ${crema_prefix}${folder})
   list(TRANSFORM arg_LINKS PREPEND "${crema_prefix}" REGEX "^[a-z_]+$")

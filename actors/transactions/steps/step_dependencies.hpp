@@ -9,11 +9,11 @@
 #include "actors/dispatch/directory.hpp"
 #include "actors/dispatch/locator.hpp"
 #include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/dispatch/open_item_guard.hpp"
 #include "actors/dispatch/span_recorder.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/reference/reference_data.hpp"
-#include "recovery/protocol/open_item_guard.hpp"
 
 namespace crema::actors {
 

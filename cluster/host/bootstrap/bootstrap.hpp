@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/host/members/membership.hpp"
+#include "cluster/host/context/membership.hpp"
 
 namespace crema::cluster {
 

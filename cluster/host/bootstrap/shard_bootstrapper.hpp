@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "cluster/host/bootstrap/bootstrap.hpp"
-#include "cluster/host/shard_context.hpp"
+#include "cluster/host/context/shard_context.hpp"
 
 namespace crema::cluster {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/host/bootstrap/shard_bootstrapper.hpp"
-#include "cluster/host/shard_context.hpp"
+#include "cluster/host/context/shard_context.hpp"
 
 namespace crema::cluster {
 

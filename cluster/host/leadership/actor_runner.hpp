@@ -14,7 +14,7 @@
 
 #include "cluster/environment.hpp"
 #include "cluster/facade/command_forwarder.hpp"
-#include "cluster/host/shard_status.hpp"
+#include "cluster/host/context/shard_status.hpp"
 
 namespace crema::cluster {
 

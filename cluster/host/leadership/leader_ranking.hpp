@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/host/shard_context.hpp"
+#include "cluster/host/context/shard_context.hpp"
 
 namespace crema::cluster {
 

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "cluster/environment.hpp"
-#include "cluster/host/members/membership.hpp"
+#include "cluster/host/context/membership.hpp"
 
 namespace crema::cluster {
 

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "cluster/host/shard_context.hpp"
+#include "cluster/host/context/shard_context.hpp"
 
 namespace crema::cluster {
 

@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
+#include "cluster/host/context/shard_context.hpp"
 #include "cluster/host/reads/leader_lease.hpp"
 #include "cluster/host/replication/metadata_publisher.hpp"
-#include "cluster/host/shard_context.hpp"
 
 namespace crema::cluster {
 

@@ -4,8 +4,8 @@
 
 #include <string_view>
 
-#include "cluster/host/repair/state_comparison.hpp"
-#include "cluster/host/shard_context.hpp"
+#include "cluster/host/context/shard_context.hpp"
+#include "cluster/host/state/state_comparison.hpp"
 
 namespace crema::cluster {
 

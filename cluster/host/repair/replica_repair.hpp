@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "cluster/host/leadership/leader_ranking.hpp"
-#include "cluster/host/repair/state_comparison.hpp"
+#include "cluster/host/state/state_comparison.hpp"
 
 namespace crema::cluster {
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "cluster/host/context/shard_context.hpp"
 #include "cluster/host/replication/leader_pacing.hpp"
-#include "cluster/host/shard_context.hpp"
 
 namespace crema::cluster {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/host/context/shard_context.hpp"
 #include "cluster/host/replication/leader_pacing.hpp"
-#include "cluster/host/shard_context.hpp"
 
 namespace crema::cluster {
 

@@ -12,7 +12,7 @@
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/tables/stored_schema.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/node_steps.hpp"
 
 namespace crema::sim {
 

@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/facade/shard_router.hpp"
+#include "cluster/router/shard_router.hpp"
+#include "storage/integrity/page_damage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
-#include "storage/maintenance/page_damage.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
 
 namespace crema::sim {

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "storage/filtered/filtered_store.hpp"
+#include "storage/integrity/page_damage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/log/log_recovery.hpp"
 #include "storage/kv/logged/logged_store.hpp"
-#include "storage/maintenance/page_damage.hpp"
 #include "storage/node_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/sim/sites/disk.hpp"

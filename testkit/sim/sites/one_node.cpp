@@ -7,8 +7,8 @@
 #include "recovery/restore/restore.hpp"
 #include "testkit/local_shards.hpp"
 #include "testkit/sim/checks.hpp"
+#include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/sites/disk.hpp"
-#include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
 
 namespace crema::sim {
@@ -146,11 +146,11 @@ class one_node final : public site {
   // Restores the node to an earlier record. The node then stays down for a moment, for an hour or for two days.
   bool restore(std::uint64_t pick) {
     auto& n = shards_[0];
-    const storage::restore_target target{restore_point(n, plan_.costly_event, pick), std::nullopt};
+    const recovery::restore_target target{restore_point(n, plan_.costly_event, pick), std::nullopt};
     if (!target.sequence) return false;
     auto restored = make_disk_in_memory(plan_.disk_seed + process_starts_, plan_.broken);
     const auto quiet = [](const std::string&, std::uint64_t) {};
-    storage::restore(*n.disk(), *restored->mount(), n.system(), plan_.disk_seed + process_starts_, target, quiet, n.clock().wall());
+    recovery::restore(*n.disk(), *restored->mount(), n.system(), plan_.disk_seed + process_starts_, target, quiet, n.clock().wall());
     die();
     disks_.front() = std::move(restored);
     pass_time(std::chrono::hours(std::array{0, 1, 48}[pick % 3]));

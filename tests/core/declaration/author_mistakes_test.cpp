@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/declaration/used_types.hpp"
+#include "core/values/used_types.hpp"
 
 namespace crema::author_mistakes {
 

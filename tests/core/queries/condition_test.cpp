@@ -1,9 +1,9 @@
 // One cause gives one condition, whichever shards and nodes report it and its symptoms.
-#include "core/queries/condition.hpp"
+#include "core/reports/condition.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "core/queries/health_report.hpp"
+#include "core/reports/health_report.hpp"
 
 namespace crema::condition_test {
 

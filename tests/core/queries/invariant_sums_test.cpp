@@ -1,5 +1,5 @@
 // Invariants are updated per event. A mismatch is identified by its id, or at least by its group.
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 
 #include <catch2/catch.hpp>
 #include <utility>

@@ -1,5 +1,5 @@
 // Filters and totals on rows in memory. tests/queries compares the whole program with SQLite.
-#include "core/queries/totals.hpp"
+#include "core/reads/totals.hpp"
 
 #include <catch2/catch.hpp>
 #include <limits>

@@ -6,7 +6,7 @@
 
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/declared_sums.hpp"
+#include "core/reads/declared_sums.hpp"
 #include "tests/nested/baskets.hpp"
 
 namespace crema::nested_test {

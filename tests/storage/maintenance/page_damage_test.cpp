@@ -1,5 +1,5 @@
 // Reports of verify and restore on corrupt pages: the location, and which data are recoverable.
-#include "storage/maintenance/page_damage.hpp"
+#include "storage/integrity/page_damage.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

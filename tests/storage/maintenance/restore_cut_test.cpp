@@ -1,5 +1,5 @@
 // Where a restore ends if the journals of the shards end at different moments.
-#include "recovery/restore/restore_cut.hpp"
+#include "storage/maintenance/restore_cut.hpp"
 
 #include <catch2/catch.hpp>
 

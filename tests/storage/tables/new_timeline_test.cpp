@@ -1,9 +1,9 @@
 #include <catch2/catch.hpp>
 
-#include "recovery/tables/timeline.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/offset_jumps.hpp"
+#include "storage/tables/timeline.hpp"
 
 namespace crema::storage::new_timeline_test {
 

@@ -1,5 +1,5 @@
 // The entries that a loss leaves: how they are grouped, and what a restore does with them.
-#include "recovery/tables/open_items.hpp"
+#include "storage/tables/open_items.hpp"
 
 #include <catch2/catch.hpp>
 

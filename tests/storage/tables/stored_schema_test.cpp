@@ -5,7 +5,7 @@
 
 #include "core/declaration/derived_definition.hpp"
 #include "core/declaration/schema.hpp"
-#include "core/queries/invariant_sums.hpp"
+#include "core/reports/invariant_sums.hpp"
 #include "recovery/restore/restore.hpp"
 #include "tests/storage/small_system.hpp"
 #include "tests/support/forget_offline.hpp"

@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "recovery/tables/timeline.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
@@ -19,6 +18,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/timeline.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::state_copy_test {
