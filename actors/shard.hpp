@@ -8,7 +8,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "actors/execution/clock.hpp"
@@ -21,7 +20,6 @@
 #include "actors/stored_queries.hpp"
 #include "actors/supervision/node_slots.hpp"
 #include "core/base/process/lifetime_guard.hpp"
-#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/base/telemetry/trace.hpp"
@@ -44,9 +42,11 @@ class actor_system_config;
 namespace crema::actors {
 
 struct actor_threads;
-struct delivery;
+class dead_letter_resolver;
 class journal;
+class line_intake;
 class recovery_port;
+class request_intake;
 class request_layer;
 struct services;
 class view_copier;
@@ -114,7 +114,7 @@ class shard final : public shard_facade {
   void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
 
   const system_declaration& system() const noexcept override { return *given_.system; }
-  void ask(command_request request, response_handler on_answer) override { execute(std::move(request), std::move(on_answer)); }
+  void ask(command_request request, response_handler on_answer) override;
   void import_lines(line_run run, run_handler done) override;
   void find_imported(line_range lines, checksums_handler done) override;
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return queries_.get(from, id); }
@@ -131,25 +131,10 @@ class shard final : public shard_facade {
   bool live() const noexcept override;
   health_report health() const override;
   nlohmann::json cluster_status() const override;
-  nlohmann::json inspect(std::string_view report) const override;
-  void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
+  void perform(operations::any_call call) override;
   nlohmann::json traces(std::string_view trace_id) const override;
-  std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const override;
-  nlohmann::json locks(std::optional<std::uint16_t> context) const override;
-  nlohmann::json outbox(const backlog_filter& filter) const override;
-  nlohmann::json calls(const backlog_filter& filter) const override;
-  nlohmann::json dead_letters(const backlog_filter& filter) const override;
   std::string metrics() const override { return given_.metrics->text(); }
-  void switch_context(std::string_view name, bool running, done_handler done) override;
-  void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override;
-  void resolve_call(entry_id id, std::optional<http_response> response, done_handler done) override;
-  void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
-  void run_settlement_step(const nlohmann::json& step, settlement_handler done) override;
-  void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) override;
   void hurry_view(view_goal goal, milliseconds time_limit, const freshness_handler& done) override;
-  void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
-  result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
-  std::size_t remove_faults(std::optional<std::uint64_t> id) override;
   void backup(const backup_request& wanted, done_handler done) override { backups_.start(wanted, std::move(done)); }
 
   /// Whether the shard has started, and has neither stopped nor failed.
@@ -165,25 +150,7 @@ class shard final : public shard_facade {
   const caf::actor& root() const noexcept { return *root_; }
 
  private:
-  class keys_in_flight;
-  class imports;  // shard_imports.cpp
-
-  std::shared_ptr<imports> make_imports();
-  void execute(command_request request, response_handler on_answer);
-  result<std::shared_ptr<delivery>> prepare(command_request&& request);
-  std::optional<command_response> stored_response(const idempotency_key& key) const;
-  std::optional<rejection> rejection_of_request() const;
-  bool has_aggregate(const storage::address& a) const;
   std::vector<telemetry::background_job> jobs() const;
-  bool redirect(storage::stored_message& m) const;
-  void store_fact(command_request request, response_handler on_answer);
-  response_handler after_copying(std::uint16_t context, response_handler on_answer, milliseconds time_limit);
-  void submit(std::shared_ptr<delivery> d, milliseconds time_limit, response_handler on_answer);
-  bool lacks_receiver(const storage::dead_letter& letter) const;
-  std::optional<rejection> reject_replay(std::uint64_t id, const storage::dead_letter& letter) const;
-  void resolve_dead_letter(std::uint64_t id, bool replay, done_handler done);
-  void remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
-  void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
   std::string unpurged_copy(std::uint64_t purge) const;
   void connect_partners(std::function<void(const std::string&)> give_up);
   void serve_partners();
@@ -205,8 +172,9 @@ class shard final : public shard_facade {
   // Blocks calls from other threads, and responses of external services, once the shard is stopping. They could otherwise activate
   // aggregates during the shutdown.
   process::lifetime_guard answers_;
-  const std::unique_ptr<keys_in_flight> keys_;
-  std::shared_ptr<imports> imports_;
+  std::unique_ptr<request_intake> requests_;
+  std::unique_ptr<line_intake> lines_;
+  std::unique_ptr<dead_letter_resolver> letters_;
   std::atomic<bool> started_{false}, stopped_{false};
   // True once the shard has been ready. By then it has resolved all work that was half-finished at its start.
   mutable std::atomic<bool> recovered_{false};
@@ -218,10 +186,6 @@ class shard final : public shard_facade {
   storage::store_copier backups_;
   std::unique_ptr<view_copier> copier_;  // set if views are copied
   mutable dead_letter_counts dead_letter_counts_;
-  /// The dead letters that have been replayed or dropped since the shard started. If two operators resolve the same dead letter at the same
-  /// moment, this set lets only one of them succeed.
-  std::set<std::uint64_t> letters_resolved_ GUARDED_BY(letters_mutex_);
-  mutex letters_mutex_;
   int metrics_refresh_ = 0;
 };
 

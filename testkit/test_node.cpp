@@ -10,6 +10,7 @@
 #include "app/client/node_client.hpp"
 #include "config/text_formats.hpp"
 #include "core/declaration/microservices.hpp"
+#include "core/operations/operations.hpp"
 #include "recovery/restore/restore.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
@@ -170,7 +171,8 @@ result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command,
 void switch_context(std::string_view name, bool to_running, call_site where) {
   for (auto& n : *this) {
     const auto answer = std::make_shared<std::optional<std::string>>();
-    n.node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
+    n.node().run(operations::switch_context{std::string(name), to_running},
+                 [answer](const auto& switched) { *answer = switched ? "" : switched.why().detail; });
     if (!run_until([&] { return answer->has_value(); }))
       throw failure(std::string(name) + " was not started or stopped within one minute of virtual time", where);
     if (!(*answer)->empty()) throw failure(**answer, where);

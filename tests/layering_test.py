@@ -53,7 +53,7 @@ SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", 
             "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
 READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/integrity/page_damage.", "storage/maintenance/repair_copy.cpp")
-CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/ports", "core/queries", "core/reads", "core/reports", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/background_job.hpp", "core/base/telemetry/trace_context.hpp")
+CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/operations", "core/ports", "core/queries", "core/reads", "core/reports", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/background_job.hpp", "core/base/telemetry/trace_context.hpp")
 MUTEX_HEADER = "core/base/process/mutex.hpp"  # for any layer of the engine
 
 

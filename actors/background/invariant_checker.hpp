@@ -26,7 +26,7 @@ struct invariant_checker_dependencies : shard_dependencies {
 };
 
 /// Asks the invariant checker to execute one step of settling an open item, which is an inconsistency left by a loss of data
-/// (core/queries/settlement.hpp). The checker first waits, for a limited time, until the invariants are up to date.
+/// (core/operations/settlement.hpp). The checker first waits, for a limited time, until the invariants are up to date.
 struct settle_ids {
   /// The invariants and aggregate ids to settle. The `amount` of each entry is ignored.
   std::vector<invariant_sums::id_difference> ids;

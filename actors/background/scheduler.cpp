@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstring>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
@@ -232,20 +231,19 @@ std::optional<timestamp> next_due_time(const schedule_declaration& schedule, con
   return next ? std::optional(timestamp{*next}) : std::nullopt;
 }
 
-nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,
-                                timestamp now) {
-  auto all = nlohmann::json::array();
+std::vector<reports::schedule> schedules_report(const system_declaration& system, const runtime_settings& settings,
+                                                const storage::snapshot& stored, timestamp now) {
+  std::vector<reports::schedule> all;
   for (const auto& declared : system.schedules) {
     if (!declared.has_calendar || !fires_in(system, declared, settings.place) ||
         !system.receiver_of(*declared.command)->is_used(settings.system))
       continue;
     const timetable times(declared, system, settings);
     const auto mark = storage::read_schedule_mark(stored, declared.name).value_or(storage::schedule_mark{now});
-    nlohmann::json j{{"name", declared.name}, {"cron", times.cron}, {"timeZone", times.zone}};
-    if (mark.was_sent) j["lastDue"] = to_iso_text(mark.at);
+    auto& shown = all.emplace_back(reports::schedule{declared.name, times.cron, times.zone});
+    if (mark.was_sent) shown.last_due = to_iso_text(mark.at);
     const auto from = is_too_far_ahead(mark.at, now) ? now : std::max(mark.at, now);
-    if (const auto next = times.calendar ? times.calendar->next_after(from.ms) : std::nullopt) j["nextDue"] = to_iso_text({*next});
-    all.push_back(std::move(j));
+    if (const auto next = times.calendar ? times.calendar->next_after(from.ms) : std::nullopt) shown.next_due = to_iso_text({*next});
   }
   return all;
 }

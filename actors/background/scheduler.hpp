@@ -5,7 +5,6 @@
 // A schedule's "mark" is the last due time that it has processed.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <vector>
 
@@ -16,6 +15,7 @@
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "core/base/telemetry/background_job.hpp"
+#include "core/reports/schedule.hpp"
 
 namespace crema::actors {
 
@@ -37,7 +37,7 @@ std::optional<timestamp> next_due_time(const schedule_declaration& schedule, con
 
 /// Reports the cron expression, the time zone, and the last and next due time of each schedule that fires in this shard and whose context
 /// is in use. Thread-safe.
-nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,
-                                timestamp now);
+std::vector<reports::schedule> schedules_report(const system_declaration& system, const runtime_settings& settings,
+                                                const storage::snapshot& stored, timestamp now);
 
 }  // namespace crema::actors

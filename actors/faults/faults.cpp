@@ -7,6 +7,7 @@
 #include <crema/text.hpp>
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
+#include "core/reports/fault.hpp"
 
 namespace crema::actors {
 
@@ -202,20 +203,24 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
   return fault{.id = id.is_number_unsigned() ? id.get<std::uint64_t>() : 0, .asked = std::move(asked), .target = std::move(*target)};
 }
 
-nlohmann::json to_json(const fault& f) {
+reports::fault report_of(const fault& f) {
   const auto& a = f.asked;
-  nlohmann::json j{{"id", f.id}, {"target", a.target}, {"kind", name_of(a.kind)}, {"fired", f.fired}, {"state", f.over ? "over" : "on"}};
-  if (a.rate < decimal{1}) j["rate"] = to_double(a.rate);
-  if (a.count > 0) j["count"] = a.count;
-  if (a.duration_ms > 0) j["durationMs"] = a.duration_ms;
+  reports::fault shown{.id = f.id,
+                       .target = a.target,
+                       .kind = std::string(name_of(a.kind)),
+                       .fired = f.fired,
+                       .state = f.over ? "over" : "on",
+                       .seed = a.seed,
+                       .note = reports::unless_empty(a.note)};
+  if (a.rate < decimal{1}) shown.rate = to_double(a.rate);
+  if (a.count > 0) shown.count = a.count;
+  if (a.duration_ms > 0) shown.duration_ms = a.duration_ms;
   if (a.delay_max_ms > 0) {
-    j["delayMinMs"] = a.delay_min_ms;
-    j["delayMaxMs"] = a.delay_max_ms;
+    shown.delay_min_ms = a.delay_min_ms;
+    shown.delay_max_ms = a.delay_max_ms;
   }
-  if (a.by_ms != 0) j["byMs"] = a.by_ms;
-  j["seed"] = a.seed;
-  if (!a.note.empty()) j["note"] = a.note;
-  return j;
+  if (a.by_ms != 0) shown.by_ms = a.by_ms;
+  return shown;
 }
 
 std::string note_of(const fired_fault& f) {

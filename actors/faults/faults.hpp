@@ -17,6 +17,10 @@
 #include "actors/execution/clock.hpp"
 #include "core/base/process/mutex.hpp"
 
+namespace crema::reports {
+struct fault;
+}
+
 namespace crema::actors {
 
 enum class fault_kind : std::uint8_t {
@@ -99,7 +103,7 @@ struct fault {
 /// request has none.
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
                               std::uint64_t random);
-nlohmann::json to_json(const fault& f);
+reports::fault report_of(const fault& f);
 
 /// The effect of a fault that has fired.
 struct fired_fault {

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "actors/background/job_names.hpp"
 #include "actors/reports/reports.hpp"
@@ -36,20 +35,16 @@ telemetry::background_job erasures_job(const storage::snapshot& stored, timestam
   return most_urgent;
 }
 
-nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits) {
+reports::erasure erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits) {
   waits.merge(obstacles_of(e));
   // `e.aggregates` may contain the same aggregate several times, each with a different date. The set counts each aggregate only once.
   std::set<std::pair<stored_id, std::uint64_t>> aggregates;
   for (const auto& a : e.aggregates) aggregates.emplace(a.context, a.id);
-  nlohmann::json report{{"id", e.id},
-                        {"requestedAt", to_iso_text(e.requested_at)},
-                        {"state", e.is_dry_run && e.phase() == storage::erasure_phase::complete
-                                      ? "previewed"
-                                      : name_of(e.is_dry_run ? storage::erasure_phase::searching : e.phase())},
-                        {"aggregates", aggregates.size()},
-                        {"waitsFor", waits}};
+  const bool is_previewed = e.is_dry_run && e.phase() == storage::erasure_phase::complete;
+  const std::string_view state = is_previewed ? "previewed" : name_of(e.is_dry_run ? storage::erasure_phase::searching : e.phase());
+  reports::erasure report{e.id, to_iso_text(e.requested_at), std::string(state), aggregates.size(), std::move(waits)};
   if (!e.is_dry_run) return report;
-  auto& paths = report["wouldErase"] = nlohmann::json::array();
+  auto& paths = report.would_erase.emplace();
   for (const auto& c : system.contexts)
     for (const auto& [context, id] : aggregates)
       if (context == c.id && c.resource && e.aggregates.contains({context, id, 0}))
@@ -57,17 +52,17 @@ nlohmann::json erasure_report(const system_declaration& system, const storage::e
   return report;
 }
 
-nlohmann::json erasures_report(const services& shared, const storage::snapshot& now) {
+reports::erasures erasures_report(const services& shared, const storage::snapshot& now) {
   const auto& system = shared.system;
-  auto fields = nlohmann::json::array(), erasures = nlohmann::json::array();
-  for (const auto& field : storage::personal_fields_of(system)) fields.push_back(field.first);
+  reports::erasures report;
+  for (const auto& field : storage::personal_fields_of(system)) report.personal_fields.emplace_back(field.first);
   std::set<std::string> waits;
   for (const auto& [shard, waited] : shared.shards_awaited_by(job_names::erasures))
     waits.insert(describe_unresponsive_shard(shared, shard));
   for (const auto& [id, e] : storage::read_erasures(now))
-    erasures.push_back(erasure_report(system, e, e.phase() == storage::erasure_phase::complete ? std::set<std::string>() : waits));
-  std::sort(erasures.begin(), erasures.end(), [](const auto& a, const auto& b) { return b.at("requestedAt") < a.at("requestedAt"); });
-  return {{"fields", fields}, {"erasures", erasures}};
+    report.listed.push_back(erasure_report(system, e, e.phase() == storage::erasure_phase::complete ? std::set<std::string>() : waits));
+  std::ranges::sort(report.listed, std::greater(), &reports::erasure::requested_at);
+  return report;
 }
 
 }  // namespace crema::actors

@@ -17,9 +17,9 @@
 #include "actors/execution/guarded_clock.hpp"
 #include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/trace.hpp"
+#include "core/operations/operations.hpp"
 #include "core/ports/causal_tree_draft.hpp"
 #include "core/ports/service_transport.hpp"
-#include "core/ports/shard_operations.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
 #include "core/reports/condition.hpp"
@@ -31,9 +31,6 @@
 
 namespace crema {
 struct health_report;
-}
-namespace crema::reports {
-struct external_service;
 }
 
 namespace crema::actors {
@@ -83,23 +80,24 @@ void add_builds_health(health_report& to, const std::vector<storage::build_state
 void add_constraints_health(health_report& to, const services& shared);
 /// Reports the open item (an inconsistency that an operator must settle) with this `id`, or all open items if `id` is empty. If
 /// `may_be_settled` is true, the item is included even if it has already been settled.
-nlohmann::json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id,
-                                 bool may_be_settled);
-nlohmann::json losses_report(const system_declaration& system, const storage::snapshot& now);
-nlohmann::json circuit_breakers_report(const services& shared);
-nlohmann::json supervisors_report(const services& shared);
-/// Implements shard_operations::survey_actors(). `owner` identifies this shard's steps to the watchdog.
-void survey_actors(services& shared, const void* owner, const actor_filter& filter, std::function<void(nlohmann::json)> done);
-nlohmann::json contexts_report(const services& shared, dead_letter_counts& letters);
-nlohmann::json invariants_report(services& shared);
+reports::losses open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id,
+                                  bool may_be_settled);
+reports::losses losses_report(const system_declaration& system, const storage::snapshot& now);
+reports::circuit_breakers circuit_breakers_report(const services& shared);
+reports::supervision_tree supervisors_report(const services& shared);
+/// `owner` identifies this shard's steps to the watchdog.
+void survey_actors(services& shared, const void* owner, const operations::list_actors& filter,
+                   operations::handler<operations::list_actors> done);
+std::vector<reports::context> contexts_report(const services& shared, dead_letter_counts& letters);
+reports::invariants invariants_report(services& shared);
 /// Returns the function to call before each scrape. It sets the metrics that are cheaper to sample than to maintain.
 std::function<void()> metrics_sampler(services& shared, const guarded_clock& time,
                                       std::function<std::vector<telemetry::background_job>()> jobs);
 
-nlohmann::json locks_report(services& shared, std::optional<std::uint16_t> context);
-nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
-nlohmann::json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
-nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
+reports::locks locks_report(services& shared, std::optional<std::uint16_t> context);
+reports::outbox outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
+reports::calls calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
+std::vector<reports::dead_letter> dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
 /// Describes a message in the outbox as a pending effect, for the report of a barrier.
 pending_effect pending_effect_of(const services& shared, const storage::snapshot& now, storage::stored_message message);
 /// A barrier request waits until all acknowledged changes have had their effects. probe_messages() reports the pending messages.
@@ -127,11 +125,11 @@ std::string describe_unresponsive_shard(const services& shared, shard_id silent)
 
 /// Reports one erasure of personal data. The report lists what delays the erasure: the reasons that the shards have stored in `e`, and the
 /// additional sentences in `waits`.
-nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits = {});
+reports::erasure erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits = {});
 /// Reports all erasures of personal data as one background job. The job's age is the time since the most urgent unfinished erasure was
 /// requested.
 telemetry::background_job erasures_job(const storage::snapshot& stored, timestamp now);
 /// Reports all erasures, newest first.
-nlohmann::json erasures_report(const services& shared, const storage::snapshot& now);
+reports::erasures erasures_report(const services& shared, const storage::snapshot& now);
 
 }  // namespace crema::actors

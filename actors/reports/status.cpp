@@ -29,16 +29,16 @@ using nlohmann::json;
 
 namespace {
 
-using reports::supervision_tree;
+using reports::supervised;
 
-supervision_tree supervised_actor(const std::string& name, const supervision_registry::entry& e) {
-  supervision_tree actor{.name = name, .state = e.state, .lifetime = "permanent", .restarts = e.restarts};
+supervised supervised_actor(const std::string& name, const supervision_registry::entry& e) {
+  supervised actor{.name = name, .state = e.state, .lifetime = "permanent", .restarts = e.restarts};
   if (e.state == "restarting") actor.backoff_ms = e.waits_ms;
   if (!e.last_failure.empty()) actor.last_failure = e.last_failure;
   return actor;
 }
 
-void add_strategy(supervision_tree& to, const std::vector<std::int64_t>& failures_ms, const runtime_settings& s, std::int64_t now_ms) {
+void add_strategy(auto& to, const std::vector<std::int64_t>& failures_ms, const runtime_settings& s, std::int64_t now_ms) {
   const auto recent = [&](std::int64_t at_ms) { return now_ms - at_ms < s.restart_period.count(); };
   to.strategy = "one_for_one";
   to.intensity = s.restart_intensity;
@@ -51,13 +51,13 @@ void add_strategy(supervision_tree& to, const std::vector<std::int64_t>& failure
 //
 // A shard also runs helper actors, such as relays, for the contexts of other microservices. These helpers are listed only if they have
 // failed. Listing healthy helpers would make a context look healthy while its own process is down.
-std::vector<supervision_tree> children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board,
-                                          const services& shared) {
+std::vector<supervised> children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board,
+                                    const services& shared) {
   constexpr std::string_view partition = "partition-";
   const auto& s = shared.contexts[c.index];
   const auto prefix = c.name + "/";
   const bool is_foreign = shared.locations.is_foreign(c);
-  std::vector<supervision_tree> partitions, children;
+  std::vector<supervised> partitions, children;
   for (std::size_t p = 0; p < s.active_in.size(); ++p) {
     const auto name = std::string(partition) + std::to_string(p);
     if (const auto at = board.find(prefix + name); at != board.end())
@@ -71,8 +71,7 @@ std::vector<supervision_tree> children_of(const context_declaration& c, const st
     // An external service has no bulkhead actor. Its call dispatcher owns the circuit breaker and the slots.
     if (is_foreign || name != (c.service ? "calls" : "bulkhead")) continue;
     actor.circuit = name_of(s.bulkhead.state.load());
-    actor.slots =
-        supervision_tree::bulkhead_slots{s.bulkhead.in_flight.load(), s.settings.bulkhead.concurrent_max, s.bulkhead.queued.load()};
+    actor.slots = supervised::bulkhead_slots{s.bulkhead.in_flight.load(), s.settings.bulkhead.concurrent_max, s.bulkhead.queued.load()};
     if (partitions.empty()) continue;
     add_strategy(actor, shared.board.failures_of(path + "/"), shared.settings, shared.time.steady_ms());
     actor.children = partitions;
@@ -93,11 +92,8 @@ reports::invariant report_of(const invariant_declaration& invariant, const count
                            .open = s.open,
                            .violated = s.violated};
   for (const auto& d : s.oldest)
-    shown.differences.push_back(json{{"of", aggregate_name(context, d.id)},
-                                     {"left", d.left},
-                                     {"right", d.right},
-                                     {"since", to_iso_text(d.since)},
-                                     {"status", status_of(false, d.since.ms < violated_before.ms)}});
+    shown.differences.push_back(
+        {aggregate_name(context, d.id), d.left, d.right, to_iso_text(d.since), status_of(false, d.since.ms < violated_before.ms)});
   if (s.groups > 0) shown.groups = s.groups;
   if (s.written_off > 0) shown.written_off = reports::invariant::write_offs{s.written_off, s.written_off_amount};
   return shown;
@@ -234,39 +230,32 @@ static reports::context::build report_of_build(const storage::build_state& b) { 
 
 json show_build(const storage::build_state& b) { return reports::write(report_of_build(b)); }
 
-static json json_of_items(const std::vector<storage::loss_item>& items, const system_declaration& system) {
-  auto all = json::array();
-  for (const auto& item : items) {
-    std::set<std::string> fenced;
-    for (const auto& aggregate : item.fenced) fenced.insert(storage::name_of_aggregate(aggregate, system));
-    auto events = json::array();
-    for (const auto& [offset, text] : item.events) events.emplace_back(json_or_throw(text))["offset"] = offset;
-    all.push_back({{"id", item.id},
-                   {"at", to_iso_text(item.at)},
-                   {"lostBy", item.lost_by},
-                   {"aggregates", item.aggregates},
-                   {"fenced", fenced},
-                   {"events", std::move(events)},
-                   {"aggregateIds", item.ids}});
-    const auto& settled = item.settlement;
-    if (!settled) continue;
-    all.back()["settlement"] = {{"how", settled->is_written_off ? "writtenOff" : "resolved"},
-                                {"at", to_iso_text(settled->at)},
-                                {"by", settled->by},
-                                {"reason", settled->reason}};
+static reports::loss_item report_of_item(const storage::loss_item& item, const system_declaration& system) {
+  reports::loss_item shown{
+      .id = item.id, .at = to_iso_text(item.at), .lost_by = item.lost_by, .aggregates = item.aggregates, .aggregate_ids = item.ids};
+  for (const auto& aggregate : item.fenced) shown.fenced.insert(storage::name_of_aggregate(aggregate, system));
+  for (const auto& [offset, text] : item.events) {
+    auto event = reports::read<reports::loss_item::event>(json_or_throw(text));
+    event.offset = offset;
+    shown.events.insert(std::move(event));
   }
-  return all;
+  if (const auto& s = item.settlement)
+    shown.settlement = reports::loss_item::settled{s->is_written_off ? "writtenOff" : "resolved", to_iso_text(s->at), s->by, s->reason};
+  return shown;
 }
 
-json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id, bool may_be_settled) {
+reports::losses open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id,
+                                  bool may_be_settled) {
   auto open = storage::read_open_items(now, id);
   if (const auto settled = may_be_settled ? storage::find_settled_item(now, id) : std::nullopt) open.items.push_back(*settled);
-  return {{"open", json_of_items(open.items, system)}, {"complete", open.is_complete}};
+  reports::losses report{.is_complete = open.is_complete};
+  for (const auto& item : open.items) report.open.push_back(report_of_item(item, system));
+  return report;
 }
 
-json losses_report(const system_declaration& system, const storage::snapshot& now) {
+reports::losses losses_report(const system_declaration& system, const storage::snapshot& now) {
   auto report = open_items_report(system, now, {}, false);
-  report["settled"] = json_of_items(storage::read_settled_items(now), system);
+  for (const auto& item : storage::read_settled_items(now)) report.settled.push_back(report_of_item(item, system));
   return report;
 }
 
@@ -290,7 +279,7 @@ static std::optional<shard_id> unreachable_shard(const services& shared, const c
   return find_shard(shared, participant, std::bind_front(&services::is_circuit_open, &shared));
 }
 
-json circuit_breakers_report(const services& shared) {
+reports::circuit_breakers circuit_breakers_report(const services& shared) {
   reports::circuit_breakers all;
   for (const auto& c : shared.system.contexts) {
     if (!is_shown(shared, c)) continue;
@@ -302,28 +291,22 @@ json circuit_breakers_report(const services& shared) {
     shown.queued = b.queued.load();
     shown.window = {b.calls.load(), b.window_failed.load(), b.window_slow.load()};
     shown.total = {b.passed.load(), b.rejected.load(), b.timed_out.load(), b.failed.load()};
-    shown.limits = {{"maxConcurrent", s.concurrent_max},
-                    {"maxQueued", s.queued_max},
-                    {"callTimeoutMs", s.call_timeout.count()},
-                    {"failureRatePercent", s.failure_rate_percent},
-                    {"openMs", s.open_time.count()}};
+    shown.limits = {s.concurrent_max, s.queued_max, s.call_timeout.count(), s.failure_rate_percent, s.open_time.count()};
     if (const auto shard = unreachable_shard(shared, c)) {
       shown.state = "OPEN";
       shown.unreachable = describe_unresponsive_shard(shared, *shard);
     }
-    if (const auto o = b.opening.get()) {
-      auto& opened = shown.opened.emplace();
-      opened = {{"at", to_iso_text(o->at)}, {"calls", o->window.calls}, {"failed", o->window.failed}, {"slow", o->window.slow}};
-      if (!o->last_error.empty()) opened["lastError"] = o->last_error;
-    }
+    if (const auto o = b.opening.get())
+      shown.opened = reports::circuit_breaker::opening{to_iso_text(o->at), o->window.calls, o->window.failed, o->window.slow,
+                                                       reports::unless_empty(o->last_error)};
   }
-  return reports::write(all);
+  return all;
 }
 
-json supervisors_report(const services& shared) {
+reports::supervision_tree supervisors_report(const services& shared) {
   const auto board = shared.board.all();
   const auto now = shared.time.steady_ms();
-  supervision_tree root{.name = "root", .children = std::vector<supervision_tree>()};
+  reports::supervision_tree root{.name = "root"};
   add_strategy(root, shared.board.failures_of(""), shared.settings, now);
   for (const auto& [path, e] : board) {
     if (path.find('/') != std::string::npos) continue;
@@ -340,12 +323,12 @@ json supervisors_report(const services& shared) {
         child.mailbox = s.mailbox.load();
       }
     }
-    root.children->push_back(std::move(child));
+    root.children.push_back(std::move(child));
   }
-  return reports::write(root);
+  return root;
 }
 
-json contexts_report(const services& shared, dead_letter_counts& letters) {
+std::vector<reports::context> contexts_report(const services& shared, dead_letter_counts& letters) {
   auto dead_letters = stored_dead_letters(shared, letters);
   std::vector<reports::context> all;
   const auto builds = readable_builds(shared.store);
@@ -369,10 +352,10 @@ json contexts_report(const services& shared, dead_letter_counts& letters) {
       if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index)
         (shown.builds ? *shown.builds : shown.builds.emplace()).push_back(report_of_build(b));
   }
-  return reports::write(all);
+  return all;
 }
 
-json invariants_report(services& shared) {
+reports::invariants invariants_report(services& shared) {
   constexpr std::size_t differences_listed_max = 20;
   const auto seen = shared.invariants.snapshot_sums(shared.time.wall(), shared.settings.invariants_pending, differences_listed_max);
   reports::invariants report;
@@ -397,7 +380,7 @@ json invariants_report(services& shared) {
   report.behind = storage::journal_follower::lag(position, committed);
   if (seen.at.ms != 0) report.at = to_iso_text(seen.at);
   report.pending_seconds = shared.settings.invariants_pending.count();
-  return reports::write(report);
+  return report;
 }
 
 }  // namespace crema::actors

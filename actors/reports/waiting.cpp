@@ -12,7 +12,6 @@
 #include "actors/supervision/services.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/reports/lists.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 
@@ -116,29 +115,28 @@ class lister {
     return {std::move(all), more};
   }
 
-  /// Describes a call. Its fields and its request are left out, because they may contain personal data.
-  json shown_call(const waiting& w) const {
+  reports::waiting_call shown_call(const waiting& w) const {
     const auto& m = *w.message;
-    auto j = common_fields(w);
-    j["service"] = aggregate(m.to.context, 0);
-    j["call"] = m.payload.type().name;
-    j["aggregate"] = aggregate(m.from.context, m.from.id);
-    j["key"] = m.call->key;
-    j["since"] = to_iso_text(m.call->recorded_at);
-    j["ageMs"] = std::max<std::int64_t>(0, shared_.time.wall().ms - m.call->recorded_at.ms);
-    return j;
+    auto shown = with_common_fields<reports::waiting_call>(w);
+    shown.service = aggregate(m.to.context, 0);
+    shown.call = m.payload.type().name;
+    shown.aggregate = aggregate(m.from.context, m.from.id);
+    shown.key = m.call->key;
+    shown.since = to_iso_text(m.call->recorded_at);
+    shown.age_ms = std::max<std::int64_t>(0, shared_.time.wall().ms - m.call->recorded_at.ms);
+    return shown;
   }
 
-  json shown(const waiting& w) const {
+  reports::waiting_message shown(const waiting& w) const {
     const auto& m = *w.message;
-    auto j = common_fields(w);
-    j["from"] = aggregate(m.from.context, m.from.id);
-    j["to"] = aggregate(m.to.context, m.call ? 0 : m.to.id);
-    j["message"] = m.payload.type().name;
-    j["kind"] = backlog_kind_of(shared_.system, m);
-    if (m.due_ms > 0) j["dueAt"] = to_iso_text({m.due_ms});
-    if (const auto put = storage::read_record(now_, w.ref.id.sequence, shared_.types)) j["since"] = to_iso_text(put->at);
-    return j;
+    auto shown = with_common_fields<reports::waiting_message>(w);
+    shown.from = aggregate(m.from.context, m.from.id);
+    shown.to = aggregate(m.to.context, m.call ? 0 : m.to.id);
+    shown.message = m.payload.type().name;
+    shown.kind = backlog_kind_of(shared_.system, m);
+    if (m.due_ms > 0) shown.due_at = to_iso_text({m.due_ms});
+    if (const auto put = storage::read_record(now_, w.ref.id.sequence, shared_.types)) shown.since = to_iso_text(put->at);
+    return shown;
   }
 
  private:
@@ -157,15 +155,14 @@ class lister {
     return sum;
   }
 
-  json common_fields(const waiting& w) const {
-    json j{{"state", name_of(w.why)}};
-    j["id"] = entry_id_of(shared_.settings.place, w.ref.id.sequence, w.ref.id.index).text();
-    if (w.why != reason::failing) return j;
-    j["tries"] = w.failed.tries;
-    j["lastError"] = w.failed.last_error;
-    const auto next_try_in = w.failed.next_attempt_ms - shared_.time.steady_ms();
-    if (next_try_in > 0) j["nextTryInMs"] = next_try_in;
-    return j;
+  template <class Entry>
+  Entry with_common_fields(const waiting& w) const {
+    Entry shown{.id = entry_id_of(shared_.settings.place, w.ref.id.sequence, w.ref.id.index).text(), .state = std::string(name_of(w.why))};
+    if (w.why != reason::failing) return shown;
+    shown.tries = w.failed.tries;
+    shown.last_error = w.failed.last_error;
+    if (const auto wait_ms = w.failed.next_attempt_ms - shared_.time.steady_ms(); wait_ms > 0) shown.next_try_in_ms = wait_ms;
+    return shown;
   }
 
   std::string aggregate(std::uint16_t context, std::uint64_t id) const { return aggregate_name(shared_.system.contexts[context].name, id); }
@@ -180,55 +177,53 @@ json fields_of(const value& v) {
   return json_or_throw(text + "}");
 }
 
-json json_of(const services& shared, std::uint64_t id, const storage::dead_letter& d) {
+reports::dead_letter report_of_letter(const services& shared, std::uint64_t id, const storage::dead_letter& d) {
   const auto kind = backlog_kind_of(shared.system, d.message, d.was);
   const auto given_up = why_not_replayable(shared, id, d);
-  json j{{"id", entry_id_of(shared.settings.place, id).offset},
-         {"context", shared.system.contexts[d.message.to.context].name},
-         {"aggregate", d.message.to.id},
-         {"kind", kind},
-         {"message", d.message.payload.type().name},
-         {"fields", fields_of(d.message.payload)},
-         {"state", given_up ? "given up" : "replayable"},
-         {"error", d.error},
-         {"attempts", d.attempts},
-         {"at", to_iso_text(d.at)},
-         {"traceId", trace_id_text(d.message.trace)}};
+  reports::dead_letter shown{.id = entry_id_of(shared.settings.place, id).offset,
+                             .context = shared.system.contexts[d.message.to.context].name,
+                             .aggregate = d.message.to.id,
+                             .kind = std::string(kind),
+                             .message = std::string(d.message.payload.type().name),
+                             .payload = fields_of(d.message.payload),
+                             .state = given_up ? "given up" : "replayable",
+                             .error = d.error,
+                             .attempts = d.attempts,
+                             .at = to_iso_text(d.at),
+                             .trace_id = trace_id_text(d.message.trace),
+                             .reason = given_up};
   const auto& from = d.message.from;
-  if (d.message.call) j["key"] = d.message.call->key;
+  if (d.message.call) shown.key = d.message.call->key;
   if (kind == "call" || kind == "result")
-    j["from"] = aggregate_name(shared.system.contexts[from.context].name, d.message.call ? from.id : 0);
-  if (given_up) j["reason"] = *given_up;
-  return j;
+    shown.from = aggregate_name(shared.system.contexts[from.context].name, d.message.call ? from.id : 0);
+  if (has_several_shards(shared.system, shared.settings.place.shards)) shown.shard = shared.settings.place.shard;
+  return shown;
 }
 
 }  // namespace
 
-json locks_report(services& shared, std::optional<std::uint16_t> context) {
+reports::locks locks_report(services& shared, std::optional<std::uint16_t> context) {
   auto all = shared.transactions.held_locks();
   std::erase_if(all, [&](const auto& h) { return context && h.subject.context != *context; });
   std::ranges::sort(all, {}, [](const auto& h) { return std::tuple(h.since, h.by->id, h.subject.context, h.subject.id); });
   const auto name = [&](const storage::address& a) { return aggregate_name(shared.system.contexts[a.context].name, a.id); };
-  reports::rows rows;
+  std::vector<reports::lock> rows;
   for (const auto& h : std::span(all).first(std::min(all.size(), listed_max))) {
     const bool is_remote = h.by->id.shard != shared.settings.place.shard;
-    auto& row = rows.emplace_back(json{{"aggregate", name(h.subject)},
-                                       {"state", is_remote ? "waiting for another shard" : "transaction in progress"},
-                                       {"coordinator", name(h.by->coordinator)},
-                                       {"since", to_iso_text(h.since)},
-                                       {"waiting", h.waiting}});
-    if (is_remote && has_several_shards(shared.system, shared.settings.place.shards)) row["coordinatorShard"] = h.by->id.shard;
-    if (h.oldest_waiter) row["oldestWaiter"] = name(h.oldest_waiter->coordinator);
+    auto& row = rows.emplace_back(reports::lock{name(h.subject), is_remote ? "waiting for another shard" : "transaction in progress",
+                                                name(h.by->coordinator), to_iso_text(h.since), h.waiting});
+    if (is_remote && has_several_shards(shared.system, shared.settings.place.shards)) row.coordinator_shard = h.by->id.shard;
+    if (h.oldest_waiter) row.oldest_waiter = name(h.oldest_waiter->coordinator);
   }
-  return reports::write(reports::locks{rows, all.size() - rows.size()});
+  return {rows, all.size() - rows.size()};
 }
 
-json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
+reports::outbox outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   const lister list(shared, now);
   const auto found = list.select(backlog::outbox, filter);
   reports::outbox report{.more = found.more};
   for (const auto& w : found.listed) report.listed.push_back(list.shown(w));
-  return reports::write(report);
+  return report;
 }
 
 pending_effect pending_effect_of(const services& shared, const storage::snapshot& now, storage::stored_message message) {
@@ -238,12 +233,12 @@ pending_effect pending_effect_of(const services& shared, const storage::snapshot
           w.why == reason::context_stopped || w.why == reason::paused};
 }
 
-json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
+reports::calls calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   const lister list(shared, now);
   const auto found = list.select(backlog::calls, filter);
   reports::calls report{.more = found.more, .services = services_report(shared, filter.context)};
   for (const auto& w : found.listed) report.listed.push_back(list.shown_call(w));
-  return reports::write(report);
+  return report;
 }
 
 namespace {
@@ -276,11 +271,11 @@ std::optional<std::string> why_not_replayable(const services& shared, std::uint6
   return std::nullopt;
 }
 
-json dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
+std::vector<reports::dead_letter> dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   constexpr std::size_t letters_listed_max = 1000;
-  json all = json::array();
+  std::vector<reports::dead_letter> all;
   backlog_scan(shared, now, filter).dead_letters([&](std::uint64_t sequence, const storage::dead_letter& letter) {
-    all.push_back(json_of(shared, sequence, letter));
+    all.push_back(report_of_letter(shared, sequence, letter));
     return all.size() < letters_listed_max;
   });
   return all;

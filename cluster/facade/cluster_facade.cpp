@@ -7,6 +7,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/reopening_state.hpp"
+#include "core/operations/operations.hpp"
 #include "core/queries/read_sources.hpp"
 #include "core/reports/health_report.hpp"
 
@@ -93,12 +94,6 @@ rejection cluster_facade::not_leader_rejection() const {
   return rejection::stopped("Only the shard's leader can handle this request. Send it to the node '" + leader + "'.");
 }
 
-std::shared_ptr<shard_facade> cluster_facade::local_leader() const {
-  auto here = forwarder_->leader().here;
-  if (!here) throw query_rejected(not_leader_rejection());
-  return here;
-}
-
 // The node is ready if it can serve requests, either itself or by forwarding them. It stays ready during a change of leader: requests then
 // wait on every node, so a load balancer would gain nothing by choosing another node.
 bool cluster_facade::ready() const noexcept {
@@ -126,43 +121,26 @@ health_report cluster_facade::health() const {
   return all;
 }
 
-void cluster_facade::survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) {
-  if (parts_.is_standalone) return local_leader()->survey_actors(filter, std::move(done));
-  local_leader()->survey_actors(filter, [node = parts_.node, callback = std::move(done)](nlohmann::json report) {
-    for (const auto* const list : {"actors", "stuck"})
-      for (auto& entry : report[list]) entry["node"] = node;
-    callback(std::move(report));
-  });
-}
-
-void cluster_facade::switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = forwarder_->leader().here) return here->switch_context(name, running, std::move(done));
-  done(not_leader_rejection());
-}
-
-void cluster_facade::resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = forwarder_->leader().here) return here->resolve_call(id, std::move(response), std::move(done));
-  done(not_leader_rejection());
-}
-
-void cluster_facade::resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = forwarder_->leader().here) return here->resume_calls(service, std::move(done));
-  done(not_leader_rejection());
-}
-
-void cluster_facade::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {
-  if (const auto here = forwarder_->leader().here) return here->forget(subjects, is_dry_run, std::move(done));
-  done(not_leader_rejection());
-}
-
-void cluster_facade::change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) {
-  if (forwarder_->leader().here) return parts_.host.change_node(name, what, std::move(done));
-  done(not_leader_rejection());
-}
-
-result<nlohmann::json> cluster_facade::add_fault(const nlohmann::json& fields) {
-  if (parts_.is_standalone || !faults_->is_node_fault(fields)) return local_leader()->add_fault(fields);
-  return faults_->add(fields);
+// The actors perform an operation, unless it concerns nodes, which they do not know.
+void cluster_facade::perform(operations::any_call call) {
+  if (const auto* const c = call.as<operations::add_fault>();
+      c != nullptr && !parts_.is_standalone && faults_->is_node_fault(c->operation.fields)) {
+    const auto added = faults_->add(c->operation.fields);
+    return added ? c->done(reports::read<reports::fault>(*added)) : c->done(added.why());
+  }
+  const auto here = forwarder_->leader().here;
+  if (!here) return call.reject(not_leader_rejection());
+  if (auto* const c = call.as<operations::change_node>())
+    return parts_.host.change_node(c->operation.name, c->operation.what, std::move(c->done));
+  if (auto* const c = call.as<operations::list_actors>(); c != nullptr && !parts_.is_standalone)
+    c->done = [node = parts_.node, done = std::move(c->done)](result<reports::active_actors> report) {
+      if (report) {
+        for (auto& actor : report->actors) actor.node = node;
+        for (auto& step : report->stuck) step.node = node;
+      }
+      done(std::move(report));
+    };
+  here->perform(std::move(call));
 }
 
 }  // namespace crema::cluster

@@ -31,6 +31,7 @@
 #include "cluster/facade/shard_reader.hpp"
 #include "cluster/facade/view_requests.hpp"
 #include "core/base/process/mutex.hpp"
+#include "core/ports/node_change.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
 #include "core/reports/condition.hpp"
@@ -152,45 +153,17 @@ class cluster_facade final : public shard_facade {
   bool live() const noexcept override;
   health_report health() const override;
   nlohmann::json cluster_status() const override { return parts_.is_standalone ? nlohmann::json() : parts_.host.status(); }
-  /// Returns a report of the leader's actors. On any other node, this and the other leader-only methods fail with a rejection that names
-  /// the leader. Methods without a callback throw the rejection as query_rejected.
   void import_lines(line_run run, run_handler done) override { imports_.import_lines(std::move(run), std::move(done)); }
   void find_imported(line_range lines, checksums_handler done) override { imports_.find_imported(lines, std::move(done)); }
-  nlohmann::json inspect(std::string_view report) const override { return local_leader()->inspect(report); }
-  void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
-  void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
+  void perform(operations::any_call call) override;
   std::string metrics() const override { return parts_.metrics(); }
   nlohmann::json traces(std::string_view trace_id) const override { return parts_.traces(trace_id); }
-  std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const override {
-    return local_leader()->causal_tree(context, id);
-  }
-  nlohmann::json locks(std::optional<std::uint16_t> context) const override { return local_leader()->locks(context); }
-  nlohmann::json outbox(const backlog_filter& filter) const override { return local_leader()->outbox(filter); }
-  nlohmann::json calls(const backlog_filter& filter) const override { return local_leader()->calls(filter); }
-  nlohmann::json dead_letters(const backlog_filter& filter) const override { return local_leader()->dead_letters(filter); }
-  void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) override;
-  void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override {
-    local_leader()->change_backlog(change, std::move(done));
-  }
-  void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override;
-  void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) override;
-  void run_settlement_step(const nlohmann::json& step, settlement_handler done) override {
-    local_leader()->run_settlement_step(step, std::move(done));
-  }
-  void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) override {
-    local_leader()->probe_barrier(probe, std::move(done));
-  }
-  void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
-  result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
-  std::size_t remove_faults(std::optional<std::uint64_t> id) override { return local_leader()->remove_faults(id); }
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override {
     parts_.backup(wanted, std::move(done));
   }
 
  private:
   bool is_remote() const noexcept { return parts_.reader != nullptr && !parts_.reader->is_here(); }
-  /// Returns the facade of the shard's actors if they run on this node. Otherwise throws query_rejected.
-  std::shared_ptr<shard_facade> local_leader() const;
   rejection not_leader_rejection() const;
 
   const facade_dependencies parts_;

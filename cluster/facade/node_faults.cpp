@@ -10,6 +10,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
+#include "core/reports/fault.hpp"
 
 namespace crema::cluster {
 
@@ -269,16 +270,20 @@ json node_faults::all() {
 
 json node_faults::show(const fault& f) {
   const auto& a = f.asked;
-  json j{{"id", f.id}, {"target", a.target}, {"kind", literal_of(a.kind)}, {"fired", 1}, {"state", "on"}};
-  if (a.duration_ms > 0) j["durationMs"] = a.duration_ms;
-  if (a.rate < decimal{1}) j["rate"] = to_double(a.rate);
+  reports::fault shown{.id = f.id,
+                       .target = a.target,
+                       .kind = std::string(literal_of(a.kind)),
+                       .fired = 1,
+                       .state = "on",
+                       .note = reports::unless_empty(a.note)};
+  if (a.duration_ms > 0) shown.duration_ms = a.duration_ms;
+  if (a.rate < decimal{1}) shown.rate = to_double(a.rate);
   if (a.delay_max_ms > 0) {
-    j["delayMinMs"] = a.kind == node_fault_kind::slow_disk ? a.delay_max_ms : a.delay_min_ms;
-    j["delayMaxMs"] = a.delay_max_ms;
+    shown.delay_min_ms = a.kind == node_fault_kind::slow_disk ? a.delay_max_ms : a.delay_min_ms;
+    shown.delay_max_ms = a.delay_max_ms;
   }
-  if (a.by_ms != 0) j["byMs"] = a.by_ms;
-  if (!a.note.empty()) j["note"] = a.note;
-  return j;
+  if (a.by_ms != 0) shown.by_ms = a.by_ms;
+  return reports::write(shown);
 }
 
 }  // namespace crema::cluster

@@ -50,21 +50,6 @@ struct backlog_change {
   bool is_dry_run = false;
 };
 
-/// What a backlog_change did in one shard, or would do if it is a dry run.
-struct backlog_outcome {
-  struct entry {
-    entry_id id;
-    std::string message = {}, from = {}, to = {};  ///< empty if unknown
-    /// Set if the action failed. completion_of() tells whether it certainly had no effect.
-    std::optional<rejection> rejected = {};
-  };
-  /// The affected entries, oldest first. The list may be incomplete, because runtime.backlogChangeMax limits both the number of listed
-  /// entries for which the action was attempted, and the number of listed entries that were skipped without an attempt.
-  std::vector<entry> entries;
-  std::uint64_t done = 0, skipped = 0, unknown = 0;
-  std::uint64_t more = 0;  ///< how many matching entries are left for the next request
-};
-
 /// The id of a dead letter or message that the journal record at `sequence` has created. `index` is 0 for a dead letter, and otherwise the
 /// message's number within the record.
 constexpr entry_id entry_id_of(shard_position place, std::uint64_t sequence, std::uint32_t index = 0) noexcept {

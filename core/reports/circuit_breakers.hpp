@@ -10,6 +10,8 @@ namespace crema::reports {
 inline constexpr std::string_view circuit_states[] = {"CLOSED", "HALF_OPEN", "OPEN"};
 
 struct circuit_breaker {
+  static constexpr std::string_view schema_name = "circuitBreaker";
+
   struct call_counts {
     std::uint64_t calls = 0, failed = 0, slow = 0;
 
@@ -29,13 +31,38 @@ struct circuit_breaker {
       f("failed", sum, r.failed...);
     }
   };
+  struct settings {
+    std::int64_t concurrent_max = 0, queued_max = 0, call_timeout_ms = 0, failure_rate_percent = 0, open_ms = 0;
+
+    static void fields(auto&& f, auto&... r) {
+      f("maxConcurrent", first, r.concurrent_max...);
+      f("maxQueued", first, r.queued_max...);
+      f("callTimeoutMs", first, r.call_timeout_ms...);
+      f("failureRatePercent", first, r.failure_rate_percent...);
+      f("openMs", first, r.open_ms...);
+    }
+  };
+  /// When and why the breaker opened.
+  struct opening {
+    std::string at{};
+    std::uint64_t calls = 0, failed = 0, slow = 0;
+    std::optional<std::string> last_error{};
+
+    static void fields(auto&& f, auto&... r) {
+      f("at", first, r.at...);
+      f("calls", first, r.calls...);
+      f("failed", first, r.failed...);
+      f("slow", first, r.slow...);
+      f("lastError", first, r.last_error...);
+    }
+  };
 
   std::string state{};
   std::int64_t in_flight = 0, queued = 0;
   call_counts window{};
   outcome_counts total{};
-  json limits{};                 ///< the breaker's settings, by name
-  std::optional<json> opened{};  ///< when and why the breaker opened
+  settings limits{};
+  std::optional<opening> opened{};
   std::optional<std::string> unreachable{};
 
   static void fields(auto&& f, auto&... r) {
@@ -48,12 +75,14 @@ struct circuit_breaker {
     f("opened", latest_opening, r.opened...);
     f("unreachable", first, r.unreachable...);
   }
-  static void latest_opening(json& into, const json& other) {
-    if (into.at("at") < other.at("at")) into = other;
+  static void latest_opening(opening& into, const opening& other) {
+    if (into.at < other.at) into = other;
   }
 };
 
 struct circuit_breakers {
+  static constexpr std::string_view schema_name = "circuitBreakers";
+
   std::map<std::string, circuit_breaker> by_context{};
 
   static void fields(auto&& f, auto&... r) { f("circuitBreakers", by_name(), r.by_context...); }

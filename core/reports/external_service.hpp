@@ -11,6 +11,8 @@ namespace crema::reports {
 inline constexpr std::string_view service_states[] = {"running", "stopped", "paused"};
 
 struct external_service {
+  static constexpr std::string_view schema_name = "externalService";
+
   std::string name{}, state{}, circuit{};
   std::int64_t waiting = 0;
   std::optional<std::int64_t> oldest_age_ms{};
@@ -20,7 +22,7 @@ struct external_service {
     f("name", first, r.name...);
     f("state", worst{service_states}, r.state...);
     f("circuit", worst{circuit_states}, r.circuit...);
-    f("waiting", sum, r.waiting...);
+    f("waiting", about("Calls that have no result yet.", sum), r.waiting...);
     f("oldestAgeMs", highest, r.oldest_age_ms...);
     f("missingSetting", first, r.missing_setting...);
     f("unauthorized", first, r.unauthorized...);

@@ -1,16 +1,19 @@
-// Writes a report for operators as JSON, reads it back, and merges it with the same report of another shard (ADR 172).
+// Writes a report for operators as JSON, reads it back, and merges it with the same report of another shard (ADR 172). Its OpenAPI schema
+// is derived from the same type (http/openapi/report_schema.hpp).
 //
 // A report is a struct that lists its fields once, each with its name and its merge rule:
 //
 //   static void fields(auto&& f, auto&... r) { f("restarts", sum, r.restarts...); }
 //
-// A field that is an empty optional is omitted from the JSON, and is ignored in a merge.
+// A field that is an empty optional is omitted from the JSON, and is ignored in a merge. A struct with a `schema_name` is a component of
+// the OpenAPI document.
 #pragma once
 
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,13 +25,12 @@ namespace crema::reports {
 
 using nlohmann::json;
 
-/// Entries that each belong to one shard, such as waiting messages. A merge keeps every entry unchanged.
-using rows = std::vector<json>;
-
 template <class T, template <class...> class Template>
 inline constexpr bool is_a = false;
 template <template <class...> class Template, class... Arguments>
 inline constexpr bool is_a<Template<Arguments...>, Template> = true;
+template <class T>
+inline constexpr bool is_list = is_a<T, std::vector> || is_a<T, std::set>;
 template <class T>
 inline constexpr bool is_plain = std::is_arithmetic_v<T> || std::is_same_v<T, std::string> || std::is_same_v<T, json>;
 
@@ -36,7 +38,7 @@ template <class T>
 json write(const T& from) {
   if constexpr (is_plain<T>) {
     return json(from);
-  } else if constexpr (is_a<T, std::vector>) {
+  } else if constexpr (is_list<T>) {
     auto to = json::array();
     for (const auto& item : from) to.push_back(reports::write(item));
     return to;
@@ -65,9 +67,9 @@ T read(const json& from) {
     return from.get<T>();
   } else if constexpr (is_a<T, std::optional>) {
     return T(std::in_place, reports::read<typename T::value_type>(from));
-  } else if constexpr (is_a<T, std::vector>) {
+  } else if constexpr (is_list<T>) {
     T to;
-    for (const auto& item : from) to.push_back(reports::read<typename T::value_type>(item));
+    for (const auto& item : from) to.insert(to.end(), reports::read<typename T::value_type>(item));
     return to;
   } else if constexpr (is_a<T, std::map>) {
     T to;
@@ -83,6 +85,9 @@ T read(const json& from) {
   }
 }
 
+/// For a text that is omitted if it is empty.
+inline std::optional<std::string> unless_empty(std::string text) { return text.empty() ? std::nullopt : std::optional(std::move(text)); }
+
 // The merge rules. Each rule merges another shard's value of a field (`other`) into the value that has been merged so far (`into`).
 
 inline constexpr auto sum = [](auto& into, const auto& other) { into += other; };
@@ -90,9 +95,11 @@ inline constexpr auto highest = [](auto& into, const auto& other) { into = std::
 inline constexpr auto lowest = [](auto& into, const auto& other) { into = std::min(into, other); };
 /// The merged flag is set only if the flag is set in every shard.
 inline constexpr auto everywhere = [](bool& into, bool other) { into = into && other; };
-/// Keeps the value of the first shard that has the field. Use it for names, settings and explanations.
+/// Keeps the value of the first shard that has the field. Use it for names, settings and explanations, and in entries
+/// that are never merged.
 inline constexpr auto first = [](auto&, const auto&) {};
 inline constexpr auto appended = [](auto& into, const auto& other) { into.insert(into.end(), other.begin(), other.end()); };
+inline constexpr auto united = [](auto& into, const auto& other) { into.insert(other.begin(), other.end()); };
 
 /// Keeps the worse of two states. An unknown state, which another version may report, counts as the worst.
 struct worst {
@@ -134,5 +141,27 @@ struct by_name {
       if (const auto [same, is_new] = into.try_emplace(name, part); !is_new) by_fields()(same->second, part);
   }
 };
+
+/// A merge rule, with what the field's schema says beyond its C++ type.
+template <class Rule>
+struct annotated {
+  Rule rule;
+  std::string_view description = {};
+  std::span<const std::string_view> values = {};
+  std::string_view keywords = {};  ///< an object of JSON Schema
+
+  void operator()(auto& into, const auto& other) const { rule(into, other); }
+};
+using first_rule = std::remove_const_t<decltype(first)>;
+
+template <class Rule = first_rule>
+constexpr annotated<Rule> about(std::string_view description, Rule rule = {}) {
+  return {rule, description};
+}
+constexpr annotated<first_rule> one_of(std::span<const std::string_view> values) { return {.rule = first, .values = values}; }
+template <class Rule = first_rule>
+constexpr annotated<Rule> with_keywords(std::string_view keywords, Rule rule = {}) {
+  return {.rule = rule, .keywords = keywords};
+}
 
 }  // namespace crema::reports

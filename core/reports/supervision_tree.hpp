@@ -9,9 +9,12 @@
 namespace crema::reports {
 
 inline constexpr std::string_view actor_states[] = {"running", "restarting", "stopped", "unavailable"};
+inline constexpr std::string_view strategies[] = {"one_for_one"}, lifetimes[] = {"permanent"};
 
-/// An actor, with the actors that it supervises. For the root supervisor, `state` is absent.
-struct supervision_tree {
+/// An actor, with the actors that it supervises.
+struct supervised {
+  static constexpr std::string_view schema_name = "supervised";
+
   struct bulkhead_slots {
     std::int64_t in_flight = 0, concurrent_max = 0, queued = 0;
 
@@ -22,14 +25,14 @@ struct supervision_tree {
     }
   };
 
-  std::string name{};
-  std::optional<std::string> state{}, lifetime{}, last_failure{};
-  std::optional<std::uint64_t> restarts{};
+  std::string name{}, state{}, lifetime{};
+  std::uint64_t restarts = 0;
+  std::optional<std::string> last_failure{};
   std::optional<std::int64_t> backoff_ms{};
   // Set only for a supervisor.
   std::optional<std::string> strategy{};
   std::optional<std::int64_t> intensity{}, period_ms{}, restarts_in_period{};
-  std::optional<std::vector<supervision_tree>> children{};
+  std::optional<std::vector<supervised>> children{};
   // These members are set only for a context's supervisor. `active` is also set for a partition's supervisor.
   std::optional<bool> running{};
   std::optional<std::int64_t> active{}, mailbox{};
@@ -41,11 +44,11 @@ struct supervision_tree {
   static void fields(auto&& f, auto&... r) {
     f("name", first, r.name...);
     f("state", worst{actor_states}, r.state...);
-    f("lifetime", first, r.lifetime...);
+    f("lifetime", one_of(lifetimes), r.lifetime...);
     f("lastFailure", first, r.last_failure...);
     f("restarts", sum, r.restarts...);
     f("backoffMs", highest, r.backoff_ms...);
-    f("strategy", first, r.strategy...);
+    f("strategy", one_of(strategies), r.strategy...);
     f("intensity", first, r.intensity...);
     f("periodMs", first, r.period_ms...);
     // The highest value, not the sum, because the restart limit applies to each shard separately.
@@ -57,6 +60,24 @@ struct supervision_tree {
     f("entityAndChildRestarts", sum, r.entity_and_child_restarts...);
     f("circuit", worst{circuit_states}, r.circuit...);
     f("slots", by_fields(), r.slots...);
+  }
+};
+
+/// The root supervisor.
+struct supervision_tree {
+  static constexpr std::string_view schema_name = "supervisionTree";
+
+  std::string name{}, strategy{};
+  std::int64_t intensity = 0, period_ms = 0, restarts_in_period = 0;
+  std::vector<supervised> children{};
+
+  static void fields(auto&& f, auto&... r) {
+    f("name", first, r.name...);
+    f("strategy", one_of(strategies), r.strategy...);
+    f("intensity", first, r.intensity...);
+    f("periodMs", first, r.period_ms...);
+    f("restartsInPeriod", highest, r.restarts_in_period...);
+    f("children", by_name(), r.children...);
   }
 };
 

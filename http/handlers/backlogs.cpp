@@ -3,9 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "core/messages/completion.hpp"
-#include "core/reports/lists.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/operation_paths.hpp"
 
 namespace crema::http {
 
@@ -23,19 +22,6 @@ std::string read_entry_ids(std::string_view text, std::set<entry_id>& ids) {
     ids.insert(*id);
   }
   return {};
-}
-
-json backlog_document(const backlog_outcome& outcome, bool is_dry_run) {
-  reports::backlog_change report{is_dry_run, outcome.done, outcome.skipped, outcome.unknown, outcome.more};
-  for (const auto& e : outcome.entries) {
-    const auto is = completion_of(e.rejected);
-    auto& j = report.entries.emplace_back(json{{"id", e.id.text()}, {"outcome", is == completion::not_done ? "skipped" : name_of(is)}});
-    if (!e.message.empty()) j["message"] = e.message;
-    if (!e.from.empty()) j["from"] = e.from;
-    if (!e.to.empty()) j["to"] = e.to;
-    if (e.rejected) j["reason"] = e.rejected->detail;
-  }
-  return reports::write(report);
 }
 
 }  // namespace
@@ -100,22 +86,18 @@ std::optional<problem> read_backlog_request(const site& s, const call& c, backlo
 action list_backlog(const site& s, const call_ptr& c) {
   backlog_change wanted;
   if (const auto p = read_backlog_request(s, *c, wanted)) return render(*p, c->r);
-  const auto list = wanted.of == backlog::calls    ? &shard_operations::calls
-                    : wanted.of == backlog::outbox ? &shard_operations::outbox
-                                                   : &shard_operations::dead_letters;
-  return background_plan{[&s, list, filter = wanted.filter] { return json_document((s.shard().*list)(filter)); },
-                         wanted.filter != backlog_filter{}};
+  const bool is_slow = wanted.filter != backlog_filter{};
+  if (wanted.of == backlog::calls) return read_report(s.shard(), operations::list_calls{wanted.filter}, is_slow);
+  if (wanted.of == backlog::outbox) return read_report(s.shard(), operations::list_outbox{wanted.filter}, is_slow);
+  return read_report(s.shard(), operations::list_dead_letters{wanted.filter}, is_slow);
 }
 
 action change_backlog(const site& s, const call_ptr& c) {
   backlog_change wanted;
   if (const auto p = read_backlog_request(s, *c, wanted)) return render(*p, c->r);
-  auto start = [&s, wanted](const std::function<void(make_response)>& done) {
-    s.shard().change_backlog(wanted, [done, is_dry_run = wanted.is_dry_run](backlog_outcome outcome) {
-      done([outcome = std::move(outcome), is_dry_run](const request&) { return json_document(backlog_document(outcome, is_dry_run)); });
-    });
-  };
-  return operation_plan{.start = std::move(start), .start_may_block = true};
+  auto plan = run_operation(s.shard(), operations::change_backlog{wanted});
+  plan.start_may_block = true;
+  return plan;
 }
 
 }  // namespace crema::http

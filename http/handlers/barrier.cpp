@@ -10,6 +10,7 @@
 #include <crema/text.hpp>
 #include "core/base/process/mutex.hpp"
 #include "core/declaration/microservices.hpp"
+#include "core/operations/operations.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/partial_change.hpp"
 
@@ -128,7 +129,7 @@ action answer_probe(const site& s, const call& c) {
       if (why) return respond(*why);
       run_blocking([&shard, probe, respond] {
         try {
-          shard.probe_barrier(probe, respond);
+          shard.run(operations::probe_barrier{probe}, respond);
         } catch (const query_rejected& e) { respond(e.why()); } catch (const std::exception& e) {
           respond(rejection::failed(e.what()));
         }

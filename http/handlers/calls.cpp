@@ -4,6 +4,7 @@
 
 #include "core/queries/entry_id.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/operation_paths.hpp"
 
 namespace crema::http {
 
@@ -47,7 +48,7 @@ std::optional<problem> read_resolution(const json& body, std::optional<http_resp
 action resume_calls(const site& s, const call_ptr& c) {
   std::optional<std::uint16_t> service;
   if (const auto p = read_service(s, *c, service)) return render(*p, c->r);
-  return operate([&s, service](auto done) { s.shard().resume_calls(service, std::move(done)); }, response{204});
+  return run_operation(s.shard(), operations::resume_calls{service});
 }
 
 action resolve_call(const site& s, const call_ptr& c) {
@@ -57,7 +58,7 @@ action resolve_call(const site& s, const call_ptr& c) {
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   std::optional<http_response> given;
   if (const auto p = read_resolution(std::get<json>(parsed), given)) return render(*p, c->r);
-  return operate([&s, id = *id, given](auto done) { s.shard().resolve_call(id, given, std::move(done)); }, response{204});
+  return run_operation(s.shard(), operations::resolve_call{*id, given});
 }
 
 }  // namespace crema::http

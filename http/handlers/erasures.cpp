@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/operation_paths.hpp"
 
 namespace crema::http {
 
@@ -20,12 +21,7 @@ action start_erasure(shard_operations& shard, const call& c, std::size_t json_de
   const auto given = std::get<json>(parsed).value("subjects", json());
   if (!given.is_array() || !std::all_of(given.begin(), given.end(), [](const json& subject) { return subject.is_string(); }))
     return render(invalid_field("subjects", R"(a list of strings is expected, such as ["email=kim@example.com", "order/1"].)"), r);
-  return operation_plan{
-      [&shard, is_dry_run, subjects = given.get<std::vector<std::string>>()](const std::function<void(make_response)>& done) {
-        shard.forget(subjects, is_dry_run, [done](const result<json>& begun) {
-          done([begun](const request& now) { return begun ? json_response(202, dump_json(*begun)) : render(begun.why(), now); });
-        });
-      }};
+  return run_operation(shard, operations::forget{given.get<std::vector<std::string>>(), is_dry_run}, 202);
 }
 
 }  // namespace
@@ -34,7 +30,7 @@ action handle_erasures(const site& s, const call_ptr& c) {
   auto& first = s.facade.shard(0);
   if (is_handled_remotely(first, c->r)) return ask_leader(first, c->r, base_url(c->r, {}));
   if (c->r.verb == method::post) return start_erasure(first, *c, s.settings.json_depth_max);
-  return background_plan{[&first] { return json_document(first.inspect("erasures")); }};
+  return read_report(first, operations::list_erasures{});
 }
 
 }  // namespace crema::http

@@ -10,6 +10,7 @@
 #include "core/feed/batches.hpp"
 #include "core/feed/event_feed.hpp"
 #include "core/messages/forgotten.hpp"
+#include "core/operations/operations.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/gathered_spans.hpp"
 #include "http/handlers/handlers.hpp"
@@ -389,7 +390,7 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
     return ask_leader(facade, passed_on, s.base(c->r));
   }
   auto start = [&s, &facade, &entry, id, to_hide, with_principals = shows_principals(*c)](const std::function<void(make_response)>& done) {
-    const std::shared_ptr<causal_tree_draft> tree = facade.causal_tree(entry.ref.index, id);
+    const std::shared_ptr<causal_tree_draft> tree = facade.read(operations::trace_causes{entry.ref.index, id});
     const auto respond = [tree, to_hide, with_principals, done] { done(show_tree(*tree, to_hide, with_principals)); };
     facade.others() != nullptr ? gather_spans(*facade.others(), tree, s.run_blocking, respond) : respond();
   };

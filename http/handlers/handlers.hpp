@@ -15,6 +15,7 @@
 
 #include "core/encoding/json.hpp"
 #include "core/ports/system_facade.hpp"
+#include "core/queries/backlog.hpp"
 #include "http/handlers/router.hpp"
 #include "http/message/problem.hpp"
 #include "http/resources/routes.hpp"

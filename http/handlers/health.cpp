@@ -8,6 +8,7 @@
 
 #include "core/base/process/watchdog.hpp"
 #include "core/base/tls/certificate_expiries.hpp"
+#include "core/reports/active_actors.hpp"
 #include "core/reports/health_report.hpp"
 #include "http/access/quota_report.hpp"
 #include "http/handlers/handlers.hpp"
@@ -25,13 +26,15 @@ using telemetry::time_series;
 void add_threads_health(health_report& to) {
   const auto steps = process::watchdog::stuck_steps();
   if (steps.empty()) return;
+  auto stuck = json::array();
+  for (const auto& step : steps) stuck.push_back(reports::write(reports::stuck_step::of(step)));
   for (const auto& step : steps)
     to.conditions.push_back(
         step.is_abandoned ? condition{condition_type::threads_lost, {}, step.name() + " did not return."}
                           : condition{condition_type::step_stuck, step.context, step.name() + " is still running, and blocks a thread."});
   to.details["threads"] = {{"lost", std::ranges::count(steps, true, &process::stuck_step::is_abandoned)},
                            {"lostMax", process::watchdog::lost_threads_max},
-                           {"stuck", steps}};
+                           {"stuck", stuck}};
 }
 
 health_report health_of_process(const site& s, timestamp now, std::int64_t ticks_ms) {

@@ -12,6 +12,7 @@
 #include "core/import/import_line.hpp"
 #include "core/import/line_order.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/operation_paths.hpp"
 
 namespace crema::http {
 
@@ -216,9 +217,7 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
 
 }  // namespace
 
-action show_import(const site& s, const call_ptr& c) {
-  return background_plan{[&s, report = "imports/" + (*c)[2]] { return json_document(s.shard().inspect(report)); }};
-}
+action show_import(const site& s, const call_ptr& c) { return read_report(s.shard(), operations::show_import{(*c)[2]}); }
 
 action import_lines(const site& s, const call_ptr& c) {
   const auto* const given = c->target.parameter("firstLine");

@@ -1,10 +1,11 @@
 // The handlers of /actuator/losses. A loss of data can leave transactions incomplete; these are called open items. Operators use the
 // handlers to list open items, and to settle them (resolve them or write them off). The node that receives the request sends each step of
-// the settlement to the leaders of all shards (core/queries/settlement.hpp).
+// the settlement to the leaders of all shards (core/operations/settlement.hpp).
 #include <nlohmann/json.hpp>
 
-#include "core/queries/settlement.hpp"
+#include "core/operations/settlement.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/operation_paths.hpp"
 #include "http/handlers/partial_change.hpp"
 
 namespace crema::http {
@@ -56,17 +57,13 @@ settlement_handler responding_by(const std::function<void(make_response)>& done)
 
 }  // namespace
 
-action list_losses(const site& s, const call_ptr&) {
-  return background_plan{[&s] { return json_document(s.shard().inspect("losses")); }};
-}
+action list_losses(const site& s, const call_ptr&) { return read_report(s.shard(), operations::list_losses{}); }
 
 action settle_losses(const site& s, const call_ptr& c) {
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   const auto& body = std::get<json>(parsed);
-  if (c->r.from_node)
-    return operation_plan{
-        [&s, body](const std::function<void(make_response)>& done) { s.shard().run_settlement_step(body, responding_by(done)); }};
+  if (c->r.from_node) return run_operation(s.shard(), operations::run_settlement_step{body});
   if (c->target.parameter("shard") != nullptr)
     return render(bad_parameter("shard", "a settlement always involves all shards; leave this parameter out."), c->r);
   settlement_request wanted{.id = {}, .writes_off = (*c)[2] == "write-off"};

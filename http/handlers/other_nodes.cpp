@@ -4,20 +4,21 @@
 #include <array>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <stdexcept>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
+#include "core/operations/operations.hpp"
 #include "core/queries/entry_id.hpp"
 #include "http/handlers/gathered_spans.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/handlers/merged_reports.hpp"
 #include "http/handlers/partial_change.hpp"
 #include "http/handlers/revoked_tokens.hpp"
+#include "http/handlers/shard_faults.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {
@@ -25,6 +26,7 @@ namespace crema::http {
 namespace {
 
 using nlohmann::json;
+using operations::shard_reports;
 
 constexpr std::size_t spans_max = 1000;
 
@@ -140,8 +142,8 @@ operation_plan ask_shards(const site& s, shard_mask wanted, node_request asked, 
 // Sends the request to the leaders of all shards. For a read, merges their reports. For a change, such as stopping a bounded context,
 // returns the first shard's answer, because every shard gives the same answer.
 action ask_and_merge(const site& s, const request& r, const fixed_path& path) {
-  const auto merge = is_reading(r.verb) ? merger_of(path.path) : nullptr;
-  if (merge == nullptr && is_reading(r.verb)) throw std::logic_error("the report " + std::string(path.path) + " has no merger");
+  const auto merge = is_reading(r.verb) ? path.response.merge : nullptr;
+  assert_that(merge != nullptr || !is_reading(r.verb), "the row of each report of the leaders names its operation");
   return ask_shards(s, every_shard, to_node_request(r, base_url(r, {})), [&s, merge](const shard_answers& answers, const request& now) {
     if (auto unmerged = unmerged_response(s, answers, now)) return std::move(*unmerged);
     if (merge == nullptr) return relayed_response(*answers.front());
@@ -157,18 +159,19 @@ action change_backlog_in_shards(const site& s, const call& c) {
   for (const auto& id : wanted.filter.ids) concerned.set(id.offset % s.shards.size());
   if (concerned.none()) concerned.set();
   return ask_shards(s, every_shard, to_node_request(c.r, {}), [&s, concerned](const shard_answers& answers, const request& now) {
-    std::vector<json> failed;
+    std::vector<reports::backlog_change::failed_shard> failed;
     bool is_any_done = false;
     for (shard_id shard = 0; shard < answers.size(); ++shard) {
       const auto [outcome, detail] = result_of_shard(answers[shard]);
       is_any_done = is_any_done || outcome == completion::done;
       if (outcome == completion::done || !concerned[shard]) continue;
-      failed.push_back(json{{"shard", shard},
-                            {"outcome", outcome == completion::not_done ? "skipped" : "unknown"},
-                            {"reason", about_shard(s.facade.system(), {shard, count_shards(s.facade)}, detail)}});
+      failed.push_back({shard, outcome == completion::not_done ? "skipped" : "unknown",
+                        about_shard(s.facade.system(), {shard, count_shards(s.facade)}, detail)});
     }
     if (auto unmerged = is_any_done ? std::nullopt : unmerged_response(s, answers, now)) return std::move(*unmerged);
-    return json_document(merge_backlog_changes(reports_in(s, answers), std::move(failed)));
+    auto merged = operations::merged<operations::change_backlog>(reports_in(s, answers));
+    merged.failed_shards = std::move(failed);
+    return json_document(reports::write(merged));
   });
 }
 
@@ -178,9 +181,8 @@ response show_fault(const site& s, const request& r, const result<json>& fault) 
   return json_response(201, dump_json(*fault)).header("Location", s.base(r) + "/actuator/faults/" + dump_json(fault->at("id")));
 }
 
-shard_mask shards_of_fault(const site& s, const json& fault) {
-  const auto target = fault.value("target", json());
-  return shards_of_fault_target(s.facade.system(), target.is_string() ? target.get<std::string>() : "", count_shards(s.facade));
+shard_mask shards_of_fault(const site& s, std::string_view target) {
+  return shards_of_fault_target(s.facade.system(), target, count_shards(s.facade));
 }
 
 // Sends a request about one fault to the shards in `wanted`, and merges their answers into one description of the fault.
@@ -188,7 +190,8 @@ operation_plan ask_for_fault(const site& s, shard_mask wanted, node_request aske
   return ask_shards(s, wanted, std::move(asked), [&s](const shard_answers& answers, const request& now) {
     const auto found = merge_faults(reports_in(s, answers));
     if (found.empty()) return unmerged_response(s, answers, now).value();
-    return with_missing_shards(show_fault(s, now, result<json>(found.front())), missing_in(answers) & shards_of_fault(s, found.front()));
+    return with_missing_shards(show_fault(s, now, result<json>(reports::write(found.front()))),
+                               missing_in(answers) & shards_of_fault(s, found.front().target));
   });
 }
 
@@ -197,7 +200,7 @@ operation_plan list_faults(const site& s, const request& r, json of_nodes) {
                     [&s, own = std::move(of_nodes)](const shard_answers& answers, const request& now) {
                       if (auto unmerged = unmerged_response(s, answers, now, !own.empty())) return std::move(*unmerged);
                       auto all = own;
-                      for (const auto& fault : merge_faults(reports_in(s, answers))) all.push_back(fault);
+                      for (const auto& fault : merge_faults(reports_in(s, answers))) all.push_back(reports::write(fault));
                       return with_missing_shards(json_document(all), missing_in(answers));
                     });
 }
@@ -210,9 +213,9 @@ operation_plan remove_faults(const site& s, const request& r, std::optional<std:
       const auto faults = merge_faults(reports_in(s, listed));
       auto wanted = every_shard;
       for (const auto& fault : faults)
-        if (id >= first_shared_fault_id && fault.at("id") == *id) wanted = shards_of_fault(s, fault);
+        if (id >= first_shared_fault_id && fault.id == *id) wanted = shards_of_fault(s, fault.target);
       const auto respond = [&s, removed = faults.size() + removed_of_nodes](const shard_answers& answers, const request& now) {
-        return unmerged_response(s, answers, now).value_or(json_document(json{{"removed", removed}}));
+        return unmerged_response(s, answers, now).value_or(json_document(reports::write(reports::removed_faults{removed})));
       };
       ask_leaders(s, wanted, asked, combining_for(done, respond));
     });
@@ -225,7 +228,7 @@ result<json> add_where_this_node_leads(system_facade& facade, const json& fields
   result<json> added(rejection::conflict("This node leads no shard, so this fault would never fire; send it to a node that leads one."));
   for (std::size_t shard = 0; shard < count_shards(facade); ++shard)
     if (const auto* const others = facade.shard(shard).others(); others == nullptr || others->leader_is_local())
-      added = facade.shard(shard).add_fault(fields);
+      added = result<json>(facade.shard(shard).show(operations::add_fault{fields}));
   return added;
 }
 
@@ -248,7 +251,7 @@ action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& pat
   if (s.shards.empty() || c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
   auto asked = to_node_request(c->r, base_url(c->r, {}));
   asked.body = dump_json(fields);
-  return ask_for_fault(s, shards_of_fault(s, fields), std::move(asked));
+  return ask_for_fault(s, shards_of_fault(s, target.is_string() ? target.get<std::string>() : ""), std::move(asked));
 }
 
 json spans_in(const json& document) {

@@ -10,6 +10,7 @@
 #include "core/encoding/json.hpp"
 #include "core/values/time_zone_rules.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/operation_paths.hpp"
 #include "http/identity/principal.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/representation.hpp"
@@ -82,9 +83,6 @@ action handle_permissions(const site& s, const call_ptr&) {
   return json_document(json{{"asked", s.auth.requires_credentials()}, {"collections", permissions_of(s.facade.system())}});
 }
 
-// Serves the report of shard_operations::inspect() that the last path segment names.
-action inspect(const site& s, const call_ptr& c) { return json_document(s.shard().inspect((*c)[1])); }
-
 action handle_cluster(const site& s, const call_ptr& c) {
   const auto document = s.facade.cluster_status();
   return document.is_null() ? not_found(c->r, "This node is standalone; set cluster.node to run it in a cluster.")
@@ -94,7 +92,7 @@ action handle_cluster(const site& s, const call_ptr& c) {
 action handle_locks(const site& s, const call_ptr& c) {
   std::optional<std::uint16_t> context;
   if (const auto p = read_context(s.facade.system(), c->target, context)) return render(*p, c->r);
-  return background_plan{[&s, context] { return json_document(s.shard().locks(context)); }};
+  return read_report(s.shard(), operations::list_locks{context});
 }
 
 action handle_actors(const site& s, const call_ptr& c) {
@@ -103,11 +101,9 @@ action handle_actors(const site& s, const call_ptr& c) {
     if (const auto* const text = c->target.parameter(name))
       if (const auto why = read_backlog_condition(s.facade.system(), name, *text, named); !why.empty())
         return render(bad_parameter(name, why), c->r);
-  const auto filter = named.aggregate ? actor_filter{named.aggregate->first, named.aggregate->second} : actor_filter{named.context};
-  return operation_plan{[&s, filter](const std::function<void(make_response)>& done) {
-    s.shard().survey_actors(filter,
-                            [done](json report) { done([all = std::move(report)](const request&) { return json_document(all); }); });
-  }};
+  using operations::list_actors;
+  return run_operation(s.shard(),
+                       named.aggregate ? list_actors{named.aggregate->first, named.aggregate->second} : list_actors{named.context});
 }
 
 action handle_traces(const site& s, const call_ptr& c) {
@@ -124,8 +120,7 @@ action switch_context(const site& s, const call_ptr& c) {
   if (!running && what != "stop") return not_found(c->r);
   if (s.facade.system().find_context(name) == nullptr)
     return not_found(c->r, "There is no such context. GET /actuator/contexts lists the bounded contexts.");
-  return operate([&s, name, running](auto done) { s.shard().switch_context(name, running, std::move(done)); },
-                 json_document(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
+  return run_operation(s.shard(), operations::switch_context{name, running});
 }
 
 std::optional<node_change> change_named(std::string_view name) {
@@ -137,7 +132,7 @@ std::optional<node_change> change_named(std::string_view name) {
 action change_node(const site& s, const call_ptr& c) {
   const auto what = c->size() == 3 ? node_change::remove : change_named((*c)[3]);
   if (!what) return not_found(c->r);
-  return operate([&s, name = (*c)[2], what = *what](auto done) { s.shard().change_node(name, what, std::move(done)); }, response{204});
+  return run_operation(s.shard(), operations::change_node{(*c)[2], *what});
 }
 
 action start_backup(const site& s, const call_ptr& c) {
@@ -159,10 +154,10 @@ response add_fault(const site& s, const call_ptr& c) {
   auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
   if (!r.from_node) std::get<json>(parsed).erase("id");
-  const auto added = s.shard().add_fault(std::get<json>(parsed));
+  const auto added = s.shard().try_read(operations::add_fault{std::get<json>(parsed)});
   if (!added) return render(added.why(), r);
-  auto answer = json_response(201, dump_json(*added));
-  auto location = s.base(r) + "/actuator/faults/" + dump_json(added->at("id"));
+  auto answer = json_response(201, dump_json(reports::write(*added)));
+  auto location = s.base(r) + "/actuator/faults/" + std::to_string(added->id);
   if (const auto* const asked = c->target.parameter("shard"))
     if (const auto shard = parse_number(*asked)) location += "?shard=" + std::to_string(*shard);
   return std::move(answer.header("Location", location));
@@ -170,16 +165,16 @@ response add_fault(const site& s, const call_ptr& c) {
 
 action handle_faults(const site& s, const call_ptr& c) {
   if (c->r.verb == method::post) return add_fault(s, c);
-  if (c->r.verb == method::remove) return json_document(json{{"removed", s.shard().remove_faults({})}});
-  return json_document(s.shard().inspect("faults"));
+  if (c->r.verb == method::remove) return json_document(s.shard().show(operations::remove_faults{}));
+  return show_report<operations::list_faults>(s, c);
 }
 
 action handle_fault(const site& s, const call_ptr& c) {
   const auto id = parse_id((*c)[2]);
-  if (id && c->r.verb == method::remove && s.shard().remove_faults(id) > 0) return response{204};
+  if (id && c->r.verb == method::remove && s.shard().read(operations::remove_faults{id}).removed > 0) return response{204};
   if (id && c->r.verb != method::remove)
-    for (const auto& f : s.shard().inspect("faults"))
-      if (f.at("id") == *id) return json_document(f);
+    for (const auto& f : s.shard().read(operations::list_faults{}))
+      if (f.id == *id) return json_document(reports::write(f));
   return not_found(c->r, "There is no such fault; GET /actuator/faults lists them.");
 }
 
@@ -193,7 +188,7 @@ action make_zombie(const site& s, const call_ptr& c) {
   if (s.facade.live() && c->r.verb == method::get) {
     const json zombie{{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}};
     auto* const of_nodes = s.facade.faults_of_nodes();
-    const auto added = of_nodes != nullptr ? of_nodes->add(zombie) : s.shard().add_fault(zombie);
+    const auto added = of_nodes != nullptr ? of_nodes->add(zombie) : result<json>(s.shard().show(operations::add_fault{zombie}));
     if (!added) return render(added.why(), c->r);
   }
   return response{200, content::text, "zombie\n"};
@@ -210,6 +205,7 @@ action answer_is_healthy(const site& s, const call_ptr& c) {
 namespace rows {
 
 using enum path_trait;
+namespace op = operations;
 
 constexpr auto probe = is_operation | public_access | server_wide;
 constexpr auto management = is_operation | is_management;
@@ -239,47 +235,47 @@ constexpr std::array all{
     fixed_path{"/actuator/health", probe, read_only, handle_health},
     fixed_path{"/actuator/health/liveness", probe, read_only, handle_health},
     fixed_path{"/actuator/health/readiness", probe, read_only, handle_health},
-    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "The current problems of the whole system", "conditions"},
-    fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", "info"},
+    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "The current problems of the whole system", {"conditions"}},
+    fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", {"info"}},
     fixed_path{"/actuator/prometheus", is_operation | server_wide, read_only, handle_metrics},
-    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", "history"},
-    fixed_path{"/actuator/settings", management, read_only, handle_settings, "A node's settings, with secrets masked", "setting[]"},
-    fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", "permissions"},
-    fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "The bulkhead and the circuit breaker of each context", "circuitBreakers"},
-    fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
-    fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, sorted by the age of their oldest message", "actors"},
-    fixed_path{"/actuator/invariants", asked_of_leader, read_only, inspect, "The invariants, and whether they hold", "invariants"},
-    fixed_path{"/actuator/locks", asked_of_leader, read_only, handle_locks, "Locks on aggregates, and the messages that wait for them", "locks"},
-    fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", "outbox"},
-    fixed_path{"/actuator/calls", asked_of_leader, read_only, list_backlog, "External services, and their calls that have no result yet", "calls"},
-    fixed_path{"/actuator/schedules", asked_of_leader, read_only, inspect, "Schedules, with their last and next due time", "schedule[]"},
-    fixed_path{"/actuator/traces", is_operation, read_only, handle_traces, "Recent spans", "spans"},
-    fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", "spans"},
-    fixed_path{"/actuator/cluster", is_operation, read_only, handle_cluster, "The nodes of the cluster", "cluster"},
-    fixed_path{"/actuator/groups", is_operation, read_only, handle_groups, "Consumer groups, with their members and their lag", "consumerGroup[]"},
+    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", {"history"}},
+    fixed_path{"/actuator/settings", management, read_only, handle_settings, "A node's settings, with secrets masked", {"setting[]"}},
+    fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", {"permissions"}},
+    fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, show_report<op::show_circuit_breakers>, "The bulkhead and the circuit breaker of each context", response_of<op::show_circuit_breakers>()},
+    fixed_path{"/actuator/supervisors", asked_of_leader, read_only, show_report<op::show_supervisors>, "The supervision tree", response_of<op::show_supervisors>()},
+    fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, sorted by the age of their oldest message", response_of<op::list_actors>()},
+    fixed_path{"/actuator/invariants", asked_of_leader, read_only, show_report<op::show_invariants>, "The invariants, and whether they hold", response_of<op::show_invariants>()},
+    fixed_path{"/actuator/locks", asked_of_leader, read_only, handle_locks, "Locks on aggregates, and the messages that wait for them", response_of<op::list_locks>()},
+    fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", response_of<op::list_outbox>()},
+    fixed_path{"/actuator/calls", asked_of_leader, read_only, list_backlog, "External services, and their calls that have no result yet", response_of<op::list_calls>()},
+    fixed_path{"/actuator/schedules", asked_of_leader, read_only, show_report<op::list_schedules>, "Schedules, with their last and next due time", response_of<op::list_schedules>()},
+    fixed_path{"/actuator/traces", is_operation, read_only, handle_traces, "Recent spans", {"spans"}},
+    fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", {"spans"}},
+    fixed_path{"/actuator/cluster", is_operation, read_only, handle_cluster, "The nodes of the cluster", {"cluster"}},
+    fixed_path{"/actuator/groups", is_operation, read_only, handle_groups, "Consumer groups, with their members and their lag", {"consumerGroup[]"}},
 
     fixed_path{"/actuator/cluster/{node}", managed_by_leader, "DELETE, OPTIONS", change_node},
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},
-    fixed_path{"/actuator/contexts", managed_by_leader, read_only, inspect, "The contexts and their state", "context[]"},
+    fixed_path{"/actuator/contexts", managed_by_leader, read_only, show_report<op::list_contexts>, "The contexts and their state", response_of<op::list_contexts>()},
     fixed_path{"/actuator/contexts/{name}/{action}", managed_by_leader, "POST, OPTIONS", switch_context},
-    fixed_path{"/actuator/deadletters", managed_by_leader, read_only, list_backlog, "Messages that could not be handled, 1,000 at most", "deadLetter[]"},
-    fixed_path{"/actuator/deadletters/replay", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
-    fixed_path{"/actuator/deadletters/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
-    fixed_path{"/actuator/outbox/retry", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
-    fixed_path{"/actuator/outbox/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
-    fixed_path{"/actuator/calls/retry", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
-    fixed_path{"/actuator/calls/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
-    fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", resume_calls, {}, {}, {"service"}},
+    fixed_path{"/actuator/deadletters", managed_by_leader, read_only, list_backlog, "Messages that could not be handled, 1,000 at most", response_of<op::list_dead_letters>()},
+    fixed_path{"/actuator/deadletters/replay", managed_by_leader, "POST, OPTIONS", change_backlog, "Replay the matching dead letters", response_of<op::change_backlog>(), {"*", "*"}},
+    fixed_path{"/actuator/deadletters/drop", managed_by_leader, "POST, OPTIONS", change_backlog, "Delete the matching dead letters", response_of<op::change_backlog>(), {"*", "*"}},
+    fixed_path{"/actuator/outbox/retry", managed_by_leader, "POST, OPTIONS", change_backlog, "Retry the matching messages now", response_of<op::change_backlog>(), {"*", "*"}},
+    fixed_path{"/actuator/outbox/drop", managed_by_leader, "POST, OPTIONS", change_backlog, "Move the matching messages to the dead letters", response_of<op::change_backlog>(), {"*", "*"}},
+    fixed_path{"/actuator/calls/retry", managed_by_leader, "POST, OPTIONS", change_backlog, "Retry the matching calls now", response_of<op::change_backlog>(), {"*", "*"}},
+    fixed_path{"/actuator/calls/drop", managed_by_leader, "POST, OPTIONS", change_backlog, "Move the matching calls to the dead letters", response_of<op::change_backlog>(), {"*", "*"}},
+    fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", resume_calls, "Resume calls after a restore", response_of<op::resume_calls>(), {"service"}},
     fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", resolve_call, {}, {}, {"", "*"}},
-    fixed_path{"/actuator/losses", managed_by_leader, read_only, list_losses, "The transactions that a loss of data has left incomplete (open items), and how they were settled", "losses"},
+    fixed_path{"/actuator/losses", managed_by_leader, read_only, list_losses, "The transactions that a loss of data has left incomplete (open items), and how they were settled", response_of<op::list_losses>()},
     fixed_path{"/actuator/losses/resolve", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
     fixed_path{"/actuator/losses/write-off", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
-    fixed_path{"/actuator/senders", management, read_only, list_rejected_senders, "The clients that are rejected because their requests caused failures", "rejectedSender[]"},
+    fixed_path{"/actuator/senders", management, read_only, list_rejected_senders, "The clients that are rejected because their requests caused failures", {"rejectedSender[]"}},
     fixed_path{"/actuator/senders/{sender}", management, "DELETE, OPTIONS", lift_rejection},
     fixed_path{"/actuator/barrier", management, read_only, handle_barrier},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures, {}, {}, {"dryRun", "subjects"}},
-    fixed_path{"/actuator/imports/{name}", managed_by_leader, read_only, show_import, "The lines of an import that have been imported", "import"},
+    fixed_path{"/actuator/imports/{name}", managed_by_leader, read_only, show_import, "The lines of an import that have been imported", response_of<op::show_import>()},
     fixed_path{"/actuator/imports/{name}/lines", management | has_binary_body, "POST, OPTIONS", import_lines, {}, {}, {"firstLine"}},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup, {}, {}, {"", "directory"}},
     fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults, {}, {}, {"", "*"}},

@@ -10,9 +10,14 @@
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
 #include "core/reads/declared_sums.hpp"
+#include "core/reports/context.hpp"
+#include "core/reports/erasures.hpp"
+#include "core/reports/fault.hpp"
+#include "core/reports/losses.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
+#include "http/openapi/report_schema.hpp"
 #include "http/resources/paging.hpp"
 
 namespace crema::http::openapi {
@@ -629,14 +634,6 @@ operation managing(operation o, const server_settings& settings) {
   return o;
 }
 
-constexpr std::pair<const char*, const char*> backlog_changes[] = {
-    {"/actuator/deadletters/replay", "Replay the matching dead letters"},
-    {"/actuator/deadletters/drop", "Delete the matching dead letters"},
-    {"/actuator/outbox/retry", "Retry the matching messages now"},
-    {"/actuator/outbox/drop", "Move the matching messages to the dead letters"},
-    {"/actuator/calls/retry", "Retry the matching calls now"},
-    {"/actuator/calls/drop", "Move the matching calls to the dead letters"}};
-
 // Returns the schema of an aggregate's name, such as "order/11".
 json aggregate_names(const system_declaration& system) {
   std::string contexts;
@@ -657,10 +654,13 @@ void add_backlog_parameters(json& paths, const system_declaration& system) {
        query("newerThanMs", between(0, INT64_MAX), "Only entries of less than this age.")});
   for (const auto* const path : {"/actuator/deadletters", "/actuator/outbox", "/actuator/calls"}) paths[path]["parameters"] = all;
   all.push_back(query("dryRun", boolean_schema, "Report what would be done, and change nothing."));
-  for (const auto& [path, summary] : backlog_changes) paths[path]["parameters"] = all;
+  for (const std::string change : {"deadletters/replay", "deadletters/drop", "outbox/retry", "outbox/drop", "calls/retry", "calls/drop"})
+    paths["/actuator/" + change]["parameters"] = all;
 }
 
-void add_management(json& paths, const server_settings& settings) {
+void add_management(json& document, std::span<const fixed_path> rows, const server_settings& settings) {
+  auto& paths = document["paths"];
+  auto& components = document["components"]["schemas"];
   const auto empty = described({{"content", as_json(schema_ref("emptyRequest"))}}, "An empty object, or no body.");
   const auto add = [&](const char* method, const std::string& path, const std::string& summary, const json& responses,
                        std::vector<unsigned> problems, const char* body = nullptr) {
@@ -672,21 +672,20 @@ void add_management(json& paths, const server_settings& settings) {
     paths[path][method] = managing(std::move(o), settings);
   };
   const auto done = [](const char* description, const char* schema) { return ok(description, as_json(schema_ref(schema))); };
+  const auto report = [&]<class Report>(const Report& /*of_type*/) { return as_json(schema_of_report<Report>(components)); };
   const json nothing = {{"204", answer("Done.")}};
 
   for (const std::string action : {"stop", "start"})
-    add("post", "/actuator/contexts/{name}/" + action, "Request to " + action + " a context", done("Done.", "contextState"),
+    add("post", "/actuator/contexts/{name}/" + action, "Request to " + action + " a context", ok("Done.", report(reports::context_state())),
         {404, 409, 415});
-  for (const auto& [path, summary] : backlog_changes)
-    add("post", path, summary,
-        done("The result for each matching entry. To see whether the change is complete, check `skipped`, `unknown`, `more` and "
-             "`failedShards`.",
-             "backlogOutcome"),
-        {415, 422, 504});
-  add("post", "/actuator/calls/resume", "Resume calls after a restore", nothing, {400, 415});
+  for (const auto& row : rows)
+    if (const auto& made = row.response; !row.summary.empty() && row.allow.starts_with("POST"))
+      add("post", std::string(row.path), std::string(row.summary),
+          made.schema != nullptr ? ok("The outcome.", as_json(made.schema(components))) : nothing,
+          {made.statuses.begin(), made.statuses.end()});
   add("post", "/actuator/calls/{call}/resolve", "Resolve a call with its service's response, or as unknown", nothing, {404, 409, 415, 422},
       "callResolution");
-  const auto settled = done("The items are settled.", "settlementOutcome");
+  const auto settled = ok("The items are settled.", report(reports::settlement_outcome()));
   add("post", "/actuator/losses/resolve", "Resolve an open item whose invariants hold", settled, {404, 409, 504}, "resolveRequest");
   add("post", "/actuator/losses/write-off", "Write off one open item, or all", settled, {404, 504}, "writeOffRequest");
   const std::string node = "/actuator/cluster/{node}";
@@ -700,8 +699,8 @@ void add_management(json& paths, const server_settings& settings) {
       done("All effects are complete.", "barrier"), {400, 409});
   paths["/actuator/barrier"]["parameters"].push_back(
       query("timeoutMs", with(between(1, barrier_timeout_ms_max), "default", barrier_timeout_ms_default), "The longest time to wait."));
-  add("get", "/actuator/erasures", "Erasures of personal data", done("The erasures, newest first.", "erasures"), {});
-  add("post", "/actuator/erasures", "Erase a person's data", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
+  add("get", "/actuator/erasures", "Erasures of personal data", ok("The erasures, newest first.", report(reports::erasures())), {});
+  add("post", "/actuator/erasures", "Erase a person's data", {{"202", answer("The erasure has begun.", report(reports::erasure()))}},
       {415, 422}, "erasureRequest");
   paths["/actuator/erasures"]["post"]["parameters"].push_back(query("dryRun", boolean_schema, "Only find what would be erased."));
   const std::string lines = "/actuator/imports/{name}/lines";
@@ -712,13 +711,13 @@ void add_management(json& paths, const server_settings& settings) {
   paths[lines]["post"]["parameters"].push_back(
       query("firstLine", with(between(1, import_number_max), "default", 1), "The number of the body's first line in its file."));
   add("post", "/actuator/backup", "Take a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
+  const auto fault = schema_of_report<reports::fault>(components), removed = report(reports::removed_faults());
   if (!settings.faults_enabled) return;  // the remaining paths exist only with faults.enabled
-  const auto fault = schema_ref("fault");
   add("get", "/actuator/faults", "Injected faults", ok("The faults, and how often each fired.", as_json(list_of(fault))), {404});
   add("post", "/actuator/faults", "Inject a fault", {{"201", answer("The fault is active.", as_json(fault), {"Location"})}},
       {404, 415, 422}, "faultRequest");
-  add("delete", "/actuator/faults", "Remove all faults", done("The number of removed faults.", "removed"), {404});
-  add("get", "/actuator/faults/{id}", "One injected fault", done("The fault, and how often it fired.", "fault"), {404});
+  add("delete", "/actuator/faults", "Remove all faults", ok("The number of removed faults.", removed), {404});
+  add("get", "/actuator/faults/{id}", "One injected fault", ok("The fault, and how often it fired.", as_json(fault)), {404});
   add("delete", "/actuator/faults/{id}", "Remove a fault", nothing, {404});
   add("get", "/makeZombie", "Make the node a zombie, which fails its liveness check", ok("The node is a zombie.", as_text()), {});
 }
@@ -739,9 +738,13 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
   document["components"]["schemas"].update(operator_schemas());
   auto& paths = document["paths"];
   for (const auto& row : rows) {
-    if (row.schema.empty()) continue;
-    const auto schema = schema_ref(std::string(row.schema.substr(0, row.schema.find("[]"))));
-    const auto o = operator_report(std::string(row.summary), as_json(row.schema.ends_with("[]") ? list_of(schema) : schema));
+    if (row.summary.empty() || !row.allow.starts_with("GET")) continue;
+    const auto name = row.response.schema_name;
+    const auto named = schema_ref(std::string(name.substr(0, name.find("[]"))));
+    const auto schema = name.empty()           ? row.response.schema(document["components"]["schemas"])
+                        : name.ends_with("[]") ? list_of(named)
+                                               : named;
+    const auto o = operator_report(std::string(row.summary), as_json(schema));
     paths[std::string(row.path)]["get"] = has(row.traits, path_trait::is_management) ? managing(o, settings) : o;
     if (has(row.traits, path_trait::by_leader))
       paths[std::string(row.path)]["get"]["responses"]["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
@@ -753,7 +756,7 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
   paths["/actuator/health/readiness"]["get"] = health_probe("Whether the node accepts requests", "status");
   paths["/actuator/prometheus"]["get"] = operator_report("Metrics", as_text());
   if (settings.faults_enabled) paths["/isHealthy"]["get"] = operator_report("Whether the node is alive, and not a zombie", as_text());
-  add_management(paths, settings);
+  add_management(document, rows, settings);
 }
 
 // Adds each parameter in the table below to all paths that begin with its prefix.

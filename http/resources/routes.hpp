@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +15,10 @@
 #include "core/ports/query_port.hpp"
 #include "http/message/problem.hpp"
 #include "http/resources/reference_links.hpp"
+
+namespace crema::operations {
+struct shard_reports;
+}
 
 namespace crema::http {
 
@@ -53,17 +58,26 @@ struct site;
 struct call;
 using handler = action (*)(const site&, const std::shared_ptr<const call>&);
 
+/// What is derived from the type of a path's response (handlers/operation_paths.hpp).
+struct response_type {
+  /// The name of a schema in operator_schemas.cpp, such as "health", or "setting[]" for a list, if the response has no type.
+  std::string_view schema_name = {};
+  /// Adds the schemas that the response needs to `components`, and returns its own. Null if the response has no content.
+  nlohmann::json (*schema)(nlohmann::json& components) = nullptr;
+  /// Merges the responses of the shards' leaders. Throws json::exception if a part is not such a response.
+  nlohmann::json (*merge)(const operations::shard_reports&) = nullptr;
+  std::span<const unsigned> statuses = {};  ///< of the operation's own rejections
+};
+
 /// Describes a path that every system has: an entry of the table in handlers/paths.cpp.
 struct fixed_path {
   std::string_view path;  ///< "/actuator/faults/{id}"
   path_trait traits = path_trait::none;
   std::string_view allow = read_only;
   handler answer = nullptr;
-  // For a plain GET that returns JSON, the OpenAPI document is generated from `summary` and `schema`.
+  /// If `summary` is empty, openapi_paths.cpp describes the path by hand. Otherwise the description is derived from this row.
   std::string_view summary = {};
-  /// The name of the response's schema in operator_schemas.cpp, such as "invariants", or "context[]" for a list. If it is empty,
-  /// openapi_paths.cpp describes the path by hand.
-  std::string_view schema = {};
+  response_type response = {};
   /// The query parameters and body fields that a management action accepts, as names separated by spaces. "*" means that the handler checks
   /// the names itself.
   struct input_names {

@@ -10,6 +10,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
+#include "core/operations/operations.hpp"
 #include "core/reports/invariant_sums.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/layout.hpp"
@@ -436,7 +437,7 @@ void check_reported_invariants(const final_state& end, violations& found) {
   std::map<std::string, std::pair<std::int64_t, std::int64_t>> shown;
   bool says_satisfied = true, is_overdue = false;
   for (auto* const shard : end.shards) {
-    const auto told = shard->node().inspect("invariants");
+    const auto told = shard->node().show(operations::show_invariants{});
     found.expect(told["behind"] == 0, "the invariant checker has not yet counted ", told["behind"], " events");
     says_satisfied = says_satisfied && told["status"] == "satisfied";
     for (const auto& invariant : told["invariants"]) {

@@ -8,6 +8,7 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
+#include "core/operations/operations.hpp"
 #include "storage/erasure/personal_data.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "testkit/service_requests.hpp"
@@ -239,15 +240,16 @@ void driven_layout::end_outage() {
 }
 
 void driven_layout::switch_contexts(bool running) {
-  for (const auto context : down_) shards_[0].node().switch_context(shards_.system().contexts[context].name, running, [](const auto&) {});
+  for (const auto context : down_)
+    shards_[0].node().run(operations::switch_context{shards_.system().contexts[context].name, running}, [](const auto&) {});
   shards_.run_until_idle();
 }
 
 bool driven_layout::forget(const std::string& subject, timestamp end) {
   constexpr std::int64_t pause_ms = 100;
   auto& first = shards_[0].node();
-  const auto is_complete = [&] { return first.inspect("erasures")["erasures"][0]["state"] == "complete"; };
-  first.forget({subject}, false, [](const auto&) {});
+  const auto is_complete = [&] { return first.show(operations::list_erasures{})["erasures"][0]["state"] == "complete"; };
+  first.run(operations::forget{{subject}, false}, [](const auto&) {});
   while (now() < end && !is_complete()) run_until({std::min(end.ms, now().ms + pause_ms)});
   run_until(end);
   return is_complete();

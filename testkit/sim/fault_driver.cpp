@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "actors/supervision/services.hpp"
+#include "core/operations/operations.hpp"
 #include "testkit/sim/node_steps.hpp"
 
 namespace crema::sim {
@@ -55,7 +56,7 @@ void fault_driver::end() {
   for (auto& l : lasting_) l.stop();
   lasting_.clear();
   site_.heal();
-  for (auto* n : site_.running_shards()) n->node().remove_faults({});
+  for (auto* n : site_.running_shards()) n->node().read(operations::remove_faults{});
 }
 
 void fault_driver::last(const fault& f, std::function<void()> stop) {
@@ -127,7 +128,7 @@ bool fault_driver::stop_context(testing::virtual_node& n, const fault& f) {
   for (const auto& c : n.system().contexts)
     if (c.is_used(n.shared().settings.system)) used.push_back(c.name);
   const auto name = used[f.pick % used.size()];
-  n.node().switch_context(name, false, [](std::optional<rejection>) {});
+  n.node().run(operations::switch_context{name, false}, [](const auto&) {});
   last(f, [this, name] {
     to_start_->push_back(name);
     start_contexts();
@@ -139,8 +140,8 @@ void fault_driver::start_contexts() {
   if (to_start_->empty() || site_.running_shards().empty()) return;
   for (const auto& name : std::exchange(*to_start_, {}))
     for (auto* n : site_.running_shards())
-      n->node().switch_context(name, true, [again = to_start_, name](const std::optional<rejection>& why) {
-        if (why && std::ranges::count(*again, name) == 0) again->push_back(name);
+      n->node().run(operations::switch_context{name, true}, [again = to_start_, name](const auto& started) {
+        if (!started && std::ranges::count(*again, name) == 0) again->push_back(name);
       });
 }
 
@@ -179,7 +180,8 @@ nlohmann::json registry_fault(const fault& f, const system_declaration& system, 
 bool fault_driver::inject(testing::virtual_node& n, const fault& f) {
   if (f.kind == fault_kind::inject_stall && n.system().views.empty()) return false;
   const auto wanted = registry_fault(f, n.system(), n.shared().settings.system);
-  if (const auto added = n.node().add_fault(wanted); !added) throw std::logic_error(wanted.dump() + ": " + added.why().detail);
+  if (const auto added = n.node().try_read(operations::add_fault{wanted}); !added)
+    throw std::logic_error(wanted.dump() + ": " + added.why().detail);
   return true;
 }
 

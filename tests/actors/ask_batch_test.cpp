@@ -115,7 +115,7 @@ TEST_CASE("ask batches: the first rejection is the response, and no step remains
   depot n;
   CHECK(n.ask("tour", {}, walking(1, 3, {"reject"})).rejected.value().detail == "Bin 2 is sealed.");
   CHECK(n.note_of(1) == "new ");
-  CHECK(n.node().locks({}).at("locks").empty());
+  CHECK(n.node().show(operations::list_locks{}).at("locks").empty());
 }
 
 TEST_CASE("ask batches: a rule that throws is supervised, and its ask becomes a dead letter") {
@@ -132,7 +132,7 @@ TEST_CASE("ask batches: an injected fault meets the aggregate's actor") {
   actors::runtime_settings s;
   s.faults_enabled = true;
   depot n(3, s);
-  REQUIRE(n.node().add_fault({{"target", "bin"}, {"kind", "crash"}, {"count", 1}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "bin"}, {"kind", "crash"}, {"count", 1}}}));
   const auto sent = n.send("tour", {}, walking(1, 3, {"a"}));
   for (int i = 0; i < 100 && !sent->done(); ++i) n.advance(10ms);
   CHECK(sent->ok());

@@ -57,7 +57,7 @@ struct slow_cafeteria : testing::stepped_shards {
       std::vector<barrier_report> reports(size(), report_of_unavailable_shard("a shard", {}));
       for (shard_id s = 0, first = static_cast<shard_id>(random.below(size())); s < size(); ++s) {
         const auto shard = (first + s) % size();
-        (*this)[shard].node().probe_barrier(b.probe_for(shard), [&](const result<barrier_report>& r) {
+        (*this)[shard].node().run(operations::probe_barrier{b.probe_for(shard)}, [&](const result<barrier_report>& r) {
           if (r) reports[shard] = *r;
         });
         run_steps(random.below(random.one_in(4) ? 40 : 3));
@@ -89,7 +89,7 @@ struct slow_cafeteria : testing::stepped_shards {
 // No actor runs in between. A barrier without pending work needs three rounds.
 void probe_five_times(testing::stepped_node& n, barrier& b) {
   for (int round = 0; round < 5 && !b.has_ended(); ++round)
-    n.node().probe_barrier(b.probe_for(0), [&](const result<barrier_report>& r) { b.complete_round({*r}); });
+    n.node().run(operations::probe_barrier{b.probe_for(0)}, [&](const result<barrier_report>& r) { b.complete_round({*r}); });
 }
 
 names names_of(const barrier& b) {
@@ -112,7 +112,7 @@ TEST_CASE("barrier: given a canceled order, when the barrier ends, then its saga
   shards.check_is_canceled(order);
   CHECK(shards.rows<cafeteria::sale>("sale").begin()->second.sum_amt == 0);
   CHECK(shards.rows_in(storage::table::outbox) == 0);
-  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("invariants").at("status") == "satisfied");
+  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().show(operations::show_invariants{}).at("status") == "satisfied");
 }
 
 TEST_CASE("barrier: given orders that keep arriving, then it ends although the outbox is never empty") {
@@ -152,7 +152,7 @@ TEST_CASE("barrier: given a stopped context, then it names the blocked work, and
 TEST_CASE("barrier: given a stalled view, then it waits for the view, and names it") {
   testing::stepped_node n(cafeteria::cafeteria(), {.faults_enabled = true});
   n.run_until_idle();
-  REQUIRE(n.node().add_fault({{"target", "customercenter/projector"}, {"kind", "stall"}, {"durationMs", 400}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "customercenter/projector"}, {"kind", "stall"}, {"durationMs", 400}}}));
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("order", {}, coffee).rejected);
   barrier b(1);
@@ -195,7 +195,7 @@ TEST_CASE("barrier: given a failed view of another microservice's events, then i
   for (int round = 0; round < 5 && !b.has_ended(); ++round) {
     std::vector<barrier_report> reports;
     for (shard_id s = 0; s < shards.size(); ++s)
-      shards[s].node().probe_barrier(b.probe_for(s), [&](const result<barrier_report>& r) { reports.push_back(*r); });
+      shards[s].node().run(operations::probe_barrier{b.probe_for(s)}, [&](const result<barrier_report>& r) { reports.push_back(*r); });
     b.complete_round(reports);
   }
   REQUIRE(names_of(b) == names{"build statements: failed"});
@@ -222,7 +222,7 @@ TEST_CASE(
   };
   for (int step = 0; step < 10'000 && !is_counted(); ++step) shards.run_steps(1);
   REQUIRE(is_counted());
-  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("invariants").at("status") == "satisfied");
+  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().show(operations::show_invariants{}).at("status") == "satisfied");
 }
 
 TEST_CASE("barrier: given timers, then it waits for one that is due, and not for a later one") {
@@ -254,7 +254,7 @@ TEST_CASE("barrier: given a backlog at the limit of listed traces, then one more
     n.shared().journal.append({.record = r});  // without a dispatch, so the messages stay
     n.run_until_idle();
     barrier_report report;
-    n.node().probe_barrier(probe, [&](const result<barrier_report>& answer) { report = *answer; });
+    n.node().run(operations::probe_barrier{probe}, [&](const result<barrier_report>& answer) { report = *answer; });
     return report;
   };
   CHECK(backlog_of(barrier_report::traces_max).lists_all_traces);

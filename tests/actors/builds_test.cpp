@@ -180,7 +180,7 @@ TEST_CASE("builds: while a view is built, the node is ready, the context's other
   const auto sales = builds.at("unfinished").at(0);
   CHECK((sales.at("name") == "sales" && sales.at("state") == "building" && sales.at("total") == old_orders + 1));
   CHECK((sales.at("done") > 0 && sales.at("done") < old_orders));
-  const auto contexts = n.node().inspect("contexts");
+  const auto contexts = n.node().show(operations::list_contexts{});
   CHECK_FALSE(contexts.at(0).contains("builds"));
   CHECK(contexts.at(1).at("builds").at(0) == sales);
   CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 1\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 0."));
@@ -322,7 +322,7 @@ TEST_CASE("builds: given a crash after any commit of any kind of build, then rea
 
 TEST_CASE("builds: given a builder that is killed while its step waits for the disk, then its successor does not repeat that step") {
   office n({.sales = true, .wider_rows = true}, data_of({.sales = true}));
-  REQUIRE(n.node().add_fault({{"target", "builder"}, {"kind", "crash"}, {"count", 1}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "builder"}, {"kind", "crash"}, {"count", 1}}}));
   n.advance_without_disk(milliseconds(100));
   CHECK(n.shared().board.all().at("builder").restarts == 1);
   n.finish();

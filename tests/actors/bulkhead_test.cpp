@@ -84,7 +84,8 @@ TEST_CASE("bulkhead: given a limit of two errors in a row, then the second timeo
     return p;
   };
   const auto time_out = [&] {
-    REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 600}, {"delayMaxMs", 600}, {"count", 1}}));
+    REQUIRE(n.node().try_read(
+        operations::add_fault{{{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 600}, {"delayMaxMs", 600}, {"count", 1}}}));
     REQUIRE(transfer_within(milliseconds(1200))->answer.value().rejected.value().kind == rejection_kind::timed_out);
   };
   time_out();
@@ -138,7 +139,7 @@ TEST_CASE(
     transfer_of_a_new_account(n, "quick");
     n.advance(milliseconds(10));
   }
-  REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 300}, {"delayMaxMs", 300}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 300}, {"delayMaxMs", 300}}}));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b");
   n.advance(milliseconds(510));
   CHECK(a->ok());
@@ -155,7 +156,7 @@ TEST_CASE("bulkhead: given handlers that hang, then they keep their slots, and t
   auto s = gated(milliseconds(0), 2, 0);
   s.faults_enabled = true;
   bulkhead_node n(s);
-  REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "hang"}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "ledger"}, {"kind", "hang"}}}));
   for (int i = 0; i < 8; ++i) {
     transfer_of_a_new_account(n, "l" + std::to_string(i));
     n.advance(milliseconds(200));
@@ -163,7 +164,7 @@ TEST_CASE("bulkhead: given handlers that hang, then they keep their slots, and t
   CHECK(n.bulkhead().passed == 2);
   CHECK(n.bulkhead().in_flight == 2);
   CHECK(n.bulkhead().opening.get());
-  n.node().remove_faults({});
+  n.node().read(operations::remove_faults{});
   n.advance(milliseconds(200));
   CHECK(n.bulkhead().in_flight == 0);
   check_accounts(n);
@@ -242,7 +243,7 @@ TEST_CASE("bulkhead: given partitions that keep crashing, then the circuit opens
   auto s = gated(milliseconds(10));
   s.faults_enabled = true;
   bulkhead_node n(s);
-  REQUIRE(n.node().add_fault({{"target", "ledger/partition-0"}, {"kind", "crash"}, {"count", 4}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "ledger/partition-0"}, {"kind", "crash"}, {"count", 4}}}));
   n.advance(milliseconds(200));
   REQUIRE(n.bulkhead().state == actors::circuit_state::open);
   CHECK(n.bulkhead().opening.get()->last_error == "'ledger/partition-0' has crashed.");

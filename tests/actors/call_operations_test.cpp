@@ -27,12 +27,14 @@ actors::runtime_settings with_slow_retries_and_faults() {
 struct operated_node : shipping_node {
   explicit operated_node(system_declaration system = shipping()) : shipping_node(with_slow_retries_and_faults(), std::move(system)) {}
 
-  json calls() { return node().calls({}).at("calls"); }
+  json calls() { return node().show(operations::list_calls{}).at("calls"); }
   json problems() { return testing::health_of(*this).at("services").value("problems", json::array()); }
   entry_id id_of(std::size_t row) { return entry_id::parse(calls().at(row).at("id").get<std::string>()).value(); }
-  json call_step() { return node().causal_tree(system().context_named("parcel").index, 1)->write().at("steps").at(0).at("steps").at(0); }
+  json call_step() {
+    return node().read(operations::trace_causes{system().context_named("parcel").index, 1})->write().at("steps").at(0).at("steps").at(0);
+  }
   void break_it(const json& fault) {
-    REQUIRE(node().add_fault(fault));
+    REQUIRE(node().try_read(operations::add_fault{fault}));
     run_until_idle();
   }
   /// Returns the reason for the rejection, or "done".
@@ -44,7 +46,7 @@ struct operated_node : shipping_node {
     return *said;
   }
   std::string resolve(entry_id id, const std::optional<http_response>& response) {
-    return operate([&](auto done) { node().resolve_call(id, response, done); });
+    return operate([&](auto done) { node().run(operations::resolve_call{id, response}, done); });
   }
   void book_and_wait(std::string text, std::optional<std::uint64_t> id = {}) {
     (void)book(std::move(text), id);
@@ -60,7 +62,7 @@ TEST_CASE("calls report: given a failing call, then it is listed with its key an
   n.book_and_wait("personal");
   n.book_and_wait("second", 1);
   n.wait(5s);
-  const auto report = n.node().calls({});
+  const auto report = n.node().show(operations::list_calls{});
   const auto& first = report.at("calls").at(0);
   CHECK(first["service"] == "carrier");
   CHECK(first["call"] == "book_parcel");
@@ -75,7 +77,7 @@ TEST_CASE("calls report: given a failing call, then it is listed with its key an
   CHECK(report["services"] ==
         json::array({{{"name", "carrier"}, {"state", "running"}, {"circuit", "CLOSED"}, {"waiting", 2}, {"oldestAgeMs", 5200}}}));
   CHECK_THAT(report.dump(), !Contains("personal"));
-  CHECK(n.node().outbox({})["messages"].at(0)["to"] == "carrier");
+  CHECK(n.node().show(operations::list_outbox{})["messages"].at(0)["to"] == "carrier");
   CHECK(testing::health_of(n)["notifications"]["failingReceivers"] == 0);
   CHECK_THAT(n.node().metrics(), Contains("crema_call_oldest_age_seconds{context=\"carrier\"} 5.2"));
 }
@@ -85,7 +87,7 @@ TEST_CASE("calls report: given more calls than are listed, then it counts the ot
   n.switch_context("carrier", false);
   for (int i = 0; i < 101; ++i) (void)n.book("a");
   CHECK(n.calls().size() == 100);
-  CHECK(n.node().calls({})["more"] == 1);
+  CHECK(n.node().show(operations::list_calls{})["more"] == 1);
   CHECK_THAT(n.resolve(n.id_of(0), {}), Contains("context start carrier"));
 }
 
@@ -150,8 +152,9 @@ TEST_CASE("reports: given contexts that the settings do not use, then they are l
   operated_node n(std::move(system));
   n.carrier->missing = "carrier.apiKeyFile is not set";
   const auto everything = [&] {
-    auto all = testing::health_of(n).dump() + n.node().calls({}).dump();
-    for (const auto* report : {"contexts", "supervisors", "circuitbreakers"}) all += n.node().inspect(report).dump();
+    auto all = testing::health_of(n).dump() + n.node().show(operations::list_calls{}).dump();
+    all += n.node().show(operations::list_contexts{}).dump() + n.node().show(operations::show_supervisors{}).dump() +
+           n.node().show(operations::show_circuit_breakers{}).dump();
     return all;
   };
   CHECK_THAT(everything(), Contains("parcel") && !Contains("carrier") && !Contains("basket"));
@@ -161,7 +164,7 @@ TEST_CASE("reports: given contexts that the settings do not use, then they are l
   n.switch_context("carrier", true);
   n.book_and_wait("a");
   CHECK(n.problems().size() == 1);
-  CHECK(n.node().inspect("contexts").back()["kind"] == "service");
+  CHECK(n.node().show(operations::list_contexts{}).back()["kind"] == "service");
 }
 
 TEST_CASE("operators: given calls in their back-off, when one or all are retried, then those are tried at once") {
@@ -177,7 +180,7 @@ TEST_CASE("operators: given calls in their back-off, when one or all are retried
   };
   CHECK(retry({.ids = {second}}).done == 1);
   CHECK(n.results_of(1) + n.results_of(2) + n.results_of(3) == "booked b, ");
-  CHECK(retry({.ids = {second}}).entries.at(0).rejected.value().kind == rejection_kind::not_found);
+  CHECK(retry({.ids = {second}}).entries.at(0).reason.value().starts_with("No entry with this id"));
   CHECK(retry({.error = "status 500"}).done == 0);
   CHECK(retry({.context = n.service(), .error = "status 503"}).done == 2);
   CHECK(n.calls().empty());
@@ -196,7 +199,7 @@ TEST_CASE("operators: dropped calls are not sent, also those behind the first, u
   n.wait(1s);
   CHECK(n.calls().empty());
   CHECK(n.carrier->requests.size() == 1);
-  CHECK(n.node().dead_letters({.kind = "call"}).at(0)["key"] == key);
+  CHECK(n.node().show(operations::list_dead_letters{{.kind = "call"}}).at(0)["key"] == key);
   CHECK(testing::change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == 2);
   n.wait(1s, 10ms);
   CHECK(n.results_of(1) == "booked a, booked b, ");
@@ -235,7 +238,7 @@ TEST_CASE("operators: given a resolution that is not durable yet, when the node 
   n.carrier->answers = scripted_carrier::always(503);
   n.book_and_wait("a");
   std::optional<rejection> said;
-  n.node().resolve_call(n.id_of(0), {}, [&](std::optional<rejection> why) { said = std::move(why); });
+  n.node().run(operations::resolve_call{n.id_of(0), {}}, [&](std::optional<rejection> why) { said = std::move(why); });
   n.run_actors();
   n.stop();
   REQUIRE(said);
@@ -248,13 +251,13 @@ TEST_CASE("dead letters: given a dead-lettered call, when it is replayed, then i
   n.book_and_wait("urgent");
   const auto call = n.calls().at(0);
   CHECK(n.resolve(n.id_of(0), {}) == "done");
-  const auto letter = n.node().dead_letters({}).at(0);
+  const auto letter = n.node().show(operations::list_dead_letters{}).at(0);
   CHECK(letter["kind"] == "call");
   CHECK(letter["from"] == "parcel/1");
   CHECK(letter["key"] == call["key"]);
   CHECK(n.call_step()["state"] == "dead");
   n.wait(10s);
-  CHECK(n.operate([&](auto done) { testing::resolve_dead_letter(n.node(), letter["id"], true, done); }) == "done");
+  CHECK(testing::change_backlog(n, {.filter = {.ids = {entry_id{letter["id"]}}}}).done == 1);
   CHECK(n.calls().at(0)["key"] == call["key"]);
   CHECK(n.calls().at(0)["since"] == call["since"]);
   CHECK(n.call_step()["steps"].at(0)["cause"] == "replay");
@@ -270,7 +273,7 @@ TEST_CASE("dead letters: given a result or a webhook that the decider rejects, t
   webhook.is_external_fact = true;
   (void)n.send(webhook);
   n.wait(100ms, 10ms);
-  const auto letters = n.node().dead_letters({});
+  const auto letters = n.node().show(operations::list_dead_letters{});
   CHECK(letters.at(0)["kind"] == "result");
   CHECK(letters.at(0)["from"] == "carrier");
   CHECK(letters.at(1)["kind"] == "webhook");
@@ -278,7 +281,7 @@ TEST_CASE("dead letters: given a result or a webhook that the decider rejects, t
   webhook.command = value::of(noting("delivered", {"it"}));
   (void)n.send(webhook);
   n.wait(100ms, 10ms);
-  const auto last = n.node().causal_tree(0, 1)->write().at("steps").back();
+  const auto last = n.node().read(operations::trace_causes{0, 1})->write().at("steps").back();
   CHECK(last["cause"] == "webhook");
   CHECK(last["aggregate"] == "parcel/1");
   CHECK(last["events"] == json::array({"ResultNoted"}));
@@ -303,7 +306,7 @@ TEST_CASE("causal tree: given a call that failed once and was then looked up, th
   CHECK(result["cause"] == "result");
   CHECK(result["aggregate"] == "parcel/1");
   CHECK(result["events"] == json::array({"ResultNoted"}));
-  CHECK(n.node().causal_tree(0, 1)->write()["steps"].size() == 1);
+  CHECK(n.node().read(operations::trace_causes{0, 1})->write()["steps"].size() == 1);
 }
 
 TEST_CASE("service faults: given a lost request or response, then the attempt times out, and may have been sent") {
@@ -315,10 +318,10 @@ TEST_CASE("service faults: given a lost request or response, then the attempt ti
   CHECK(n.calls().at(0)["state"] == "in transit");
   n.wait(200ms, 100ms);
   CHECK(n.calls().at(0)["state"] == "failing");
-  CHECK(n.node().inspect("circuitbreakers")["circuitBreakers"]["carrier"]["total"]["timedOut"] == 1);
+  CHECK(n.node().show(operations::show_circuit_breakers{})["circuitBreakers"]["carrier"]["total"]["timedOut"] == 1);
   n.wait(2min);
   CHECK(n.carrier->requests.size() == (loses_request ? 0 : 1));
-  CHECK(n.node().dead_letters({}).size() == 1);
+  CHECK(n.node().show(operations::list_dead_letters{}).size() == 1);
 }
 
 TEST_CASE("service faults: given a delayed request, then it is sent with the time that is left, and never after its limit") {
@@ -355,13 +358,13 @@ TEST_CASE("service faults: given repeats, then only a repeatable request is sent
   CHECK(n.carrier->count("POST", "a") == 2);
   CHECK(n.carrier->count("POST", "once") == 1);
   CHECK(n.results_of(1) + n.results_of(2) == "booked a, booked once, ");
-  CHECK(n.node().inspect("faults").at(1)["fired"] == 2);
+  CHECK(n.node().show(operations::list_faults{}).at(1)["fired"] == 2);
 }
 
 TEST_CASE("service faults: given an invalid target, then the rejection lists the valid targets") {
   operated_node n;
   const auto rejection_text = [&](const char* target, const char* kind) {
-    return n.node().add_fault({{"target", target}, {"kind", kind}}).why().detail;
+    return n.node().try_read(operations::add_fault{{{"target", target}, {"kind", kind}}}).why().detail;
   };
   CHECK_THAT(rejection_text("carrier", "throw"), Contains("carrier/requests"));
   CHECK_THAT(rejection_text("carrier/responses", "repeat"), Contains("for the results of calls"));

@@ -40,7 +40,8 @@ struct three_sites : testing::stepped_shards {
     CHECK(units_taken() == ordered);
     CHECK(reported().units == ordered);
     CHECK(reported().orders == std::ssize(orders));
-    for (shard_id shard = 0; shard < size(); ++shard) CHECK((*this)[shard].node().inspect("invariants")["status"] == "satisfied");
+    for (shard_id shard = 0; shard < size(); ++shard)
+      CHECK((*this)[shard].node().show(operations::show_invariants{})["status"] == "satisfied");
     check_at_rest();
   }
 };
@@ -73,7 +74,7 @@ TEST_CASE("across shards: an order takes stock in three shards, and its trace an
   w.wait(1s);
   w.check_whole_or_nothing();
 
-  const auto tree = w[0].node().causal_tree(0, answer->answer->resource.id)->write();
+  const auto tree = w[0].node().read(operations::trace_causes{0, answer->answer->resource.id})->write();
   std::multiset<int> shards;
   for (const auto& step : tree["steps"][0]["steps"])
     if (step["cause"] == "ask") shards.insert(step["shard"].get<int>());
@@ -123,10 +124,10 @@ TEST_CASE("across shards: an invariant whose amounts are still in another shard 
   REQUIRE(answer->ok());
   w.cut_off(1);
   w.wait(2 * w.settings().invariants_pending, 1s);
-  for (const shard_id shard : {0U, 1U}) CHECK(w[shard].node().inspect("invariants")["status"] == "pending");
+  for (const shard_id shard : {0U, 1U}) CHECK(w[shard].node().show(operations::show_invariants{})["status"] == "pending");
   w.intercepts = {};
   w.wait(1s);
-  CHECK(w[0].node().inspect("invariants")["invariants"][0]["right"]["sum"] == 9);
+  CHECK(w[0].node().show(operations::show_invariants{})["invariants"][0]["right"]["sum"] == 9);
   w.check_whole_or_nothing();
 }
 

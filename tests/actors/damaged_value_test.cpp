@@ -84,7 +84,7 @@ TEST_CASE("damaged value: given a message to an aggregate whose row cannot be re
   n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("shadow")}, id));
   CHECK_FALSE(n.ask("account", id, deposit{1, "told"}).rejected);
   n.advance(milliseconds(3000));
-  const auto letters = n.node().dead_letters({});
+  const auto letters = n.node().show(operations::list_dead_letters{});
   REQUIRE(letters.size() == 1);
   CHECK(letters[0]["error"].get<std::string>().find("a value in 'state' is damaged") != std::string::npos);
   n.spoilt->heal();

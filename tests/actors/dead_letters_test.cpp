@@ -39,10 +39,10 @@ struct post_office : stepped_node {
   explicit post_office(actors::runtime_settings s = {}) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
   nlohmann::json letter() { return only_dead_letter(*this); }
-  /// Replays the only dead letter. Returns the rejection, if any.
-  std::optional<rejection> replay() {
-    std::optional<std::optional<rejection>> told;
-    resolve_dead_letter(node(), letter()["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { told = std::move(why); });
+  /// Replays the only dead letter. Returns the reason why that has failed, if it has.
+  std::optional<std::string> replay() {
+    std::optional<std::optional<std::string>> told;
+    resolve_dead_letter(node(), letter()["id"].get<std::uint64_t>(), true, [&](auto why) { told = std::move(why); });
     advance(milliseconds(100));
     REQUIRE(told);
     return *told;
@@ -54,7 +54,7 @@ struct post_office : stepped_node {
     REQUIRE(why);
     CHECK(why->kind == rejection_kind::conflict);
     CHECK_THAT(why->detail, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
-    CHECK(node().dead_letters({}).size() == 1);
+    CHECK(node().show(operations::list_dead_letters{}).size() == 1);
   }
   /// The rejected command survives a restart and a second rejection. It is handled once its rule is repaired.
   void check_keeps_until_repaired(const std::string& command) {
@@ -67,7 +67,7 @@ struct post_office : stepped_node {
     CHECK(letter()["error"] == "Not today.");
     is_rule_repaired = true;
     CHECK_FALSE(replay());
-    CHECK(node().dead_letters({}).empty());
+    CHECK(node().show(operations::list_dead_letters{}).empty());
     check_at_rest(*this);
   }
   /// A request that failed so often that it is a dead letter.
@@ -88,7 +88,8 @@ TEST_CASE("dead letters: a timer that its rule rejects is kept, and the trace sh
   REQUIRE_FALSE(n.ask("account", id, remind_later{300, "renew"}).rejected);
   n.check_keeps_until_repaired("ring");
   CHECK(n.row<account>("account", id)->tags == "open,(renew),renew,");
-  CHECK_THAT(n.node().causal_tree(n.system().context_named("account").index, id)->write().dump(), Catch::Contains("deadLetter"));
+  CHECK_THAT(n.node().read(operations::trace_causes{n.system().context_named("account").index, id})->write().dump(),
+             Catch::Contains("deadLetter"));
 }
 
 TEST_CASE("dead letters: many are replayed in order and up to the limit, for which skipped ones do not count") {
@@ -107,7 +108,7 @@ TEST_CASE("dead letters: many are replayed in order and up to the limit, for whi
   for (const bool is_dry_run : {true, false}) {
     const auto outcome = change_backlog(n, {backlog::dead_letters, backlog_action::retry, {}, is_dry_run});
     CHECK((outcome.done == 2 && outcome.skipped == 1 && outcome.more == 1));
-    CHECK_THAT(outcome.entries.at(0).rejected.value().detail, Catch::Contains("without an Idempotency-Key"));
+    CHECK_THAT(outcome.entries.at(0).reason.value(), Catch::Contains("without an Idempotency-Key"));
   }
   CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == 1);
   CHECK(testing::conditions_of(n) == of_request);
@@ -120,8 +121,8 @@ TEST_CASE("dead letters: many are replayed in order and up to the limit, for whi
 TEST_CASE("dead letters: the outcome of a drop is unknown if the node stops before its commit") {
   post_office n;
   n.give_up(its_key);
-  backlog_outcome outcome;
-  n.node().change_backlog({backlog::dead_letters, backlog_action::drop}, [&](const backlog_outcome& o) { outcome = o; });
+  reports::backlog_change outcome;
+  n.node().run(operations::change_backlog{{backlog::dead_letters, backlog_action::drop}}, [&](const auto& o) { outcome = *o; });
   n.crash();
   CHECK((outcome.unknown == 1 && outcome.done == 0));
 }
@@ -160,12 +161,12 @@ TEST_CASE("dead letters: given a request, when it is replayed, then it is carrie
     n.run_until_idle();
   }
   CHECK_FALSE(n.replay());
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   const auto again = n.ask("account", {}, deposit{7, "t"}, its_key);
   CHECK(again.replayed);
   CHECK(n.row<account>("account", again.resource.id)->balance == 7);
   CHECK(n.rows_in(storage::table::state) == 2);  // the account and its shadow
-  const auto tree = n.node().causal_tree(n.system().context_named("account").index, again.resource.id)->write().dump();
+  const auto tree = n.node().read(operations::trace_causes{n.system().context_named("account").index, again.resource.id})->write().dump();
   CHECK(tree.find("Deposited") != std::string::npos);
   check_at_rest(n);
 }
@@ -176,15 +177,15 @@ TEST_CASE("dead letters: given a request, when it fails or is rejected again, th
   const auto first = n.letter()["id"];
   {
     const fault always("decide:t");
-    std::optional<rejection> why;
-    resolve_dead_letter(n.node(), first.get<std::uint64_t>(), true, [&](std::optional<rejection> w) { why = std::move(w); });
+    std::optional<std::string> why;
+    resolve_dead_letter(n.node(), first.get<std::uint64_t>(), true, [&](auto w) { why = std::move(w); });
     n.advance(milliseconds(60000));
     REQUIRE(why);
-    CHECK(why->kind == rejection_kind::internal);
+    CHECK_THAT(*why, Catch::Contains("failed"));
   }
   CHECK(n.letter()["id"] != first);
   CHECK_FALSE(n.replay());
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   check_at_rest(n);
 }
 
@@ -200,10 +201,10 @@ TEST_CASE("dead letters: given a request whose key was answered since, is used n
     n.give_up(its_key);
     const auto p = n.send("account", {}, deposit{7, "t"}, its_key);
     const auto letter = n.letter()["id"].get<std::uint64_t>();
-    std::optional<rejection> why;
-    resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> w) { why = std::move(w); });
+    std::optional<std::string> why;
+    resolve_dead_letter(n.node(), letter, true, [&](auto w) { why = std::move(w); });
     REQUIRE(why);
-    CHECK_THAT(why->detail, Catch::Contains("is being handled"));
+    CHECK_THAT(*why, Catch::Contains("is being handled"));
     n.run_until_idle();
     CHECK(p->ok());
     CHECK(n.rows_in(storage::table::state) == 2);

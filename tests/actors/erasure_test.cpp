@@ -110,10 +110,10 @@ struct salon : stepped_shards {
     return sent->answer->resource.id;
   }
   void begin(const std::string& subject, bool is_dry_run = false) {
-    first().node().forget({subject}, is_dry_run, [](const auto&) {});
+    first().node().run(operations::forget{{subject}, is_dry_run}, [](const auto&) {});
     while (report().is_null()) REQUIRE(step());
   }
-  nlohmann::json report() { return first().node().inspect("erasures")["erasures"][0]; }
+  nlohmann::json report() { return first().node().show(operations::list_erasures{})["erasures"][0]; }
   bool is_complete() { return report()["state"] == "complete" || report()["state"] == "previewed"; }
   void finish() {
     for (int i = 0; i < 1000 && !is_complete(); ++i) wait(20ms, 20ms);

@@ -87,7 +87,7 @@ TEST_CASE("escalation: given a bulkhead that outlives its supervisor, then its e
   auto s = impatient();
   s.faults_enabled = true;
   plain_node n(s);
-  REQUIRE(n.node().add_fault({{"target", "account/supervisor"}, {"kind", "crash"}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "account/supervisor"}, {"kind", "crash"}}}));
   auto* const late = dynamic_cast<caf::resumable*>(caf::actor_cast<caf::abstract_actor*>(n.shared().directory.bulkhead(0).get()));
   auto& jobs = n.coordinator().jobs;
   while (std::erase(jobs, late) == 0) REQUIRE(n.step());

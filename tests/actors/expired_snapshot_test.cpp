@@ -75,8 +75,10 @@ TEST_CASE("expired snapshot: given a query that takes too long, then its caller 
     FAIL("it was answered");
     return rejection{};
   };
-  for (const auto& why : {rejection_of([&] { (void)n.node().get(accounts, 1); }), rejection_of([&] { (void)n.node().list(accounts, {}); }),
-                          rejection_of([&] { (void)n.node().causal_tree(0, 1)->write(); })}) {
+  for (const auto& why :
+       {rejection_of([&] { (void)n.node().get(accounts, 1); }), rejection_of([&] { (void)n.node().list(accounts, {}); }), rejection_of([&] {
+          (void)n.node().read(operations::trace_causes{0, 1})->write();
+        })}) {
     CHECK(why.kind == rejection_kind::overloaded);
     CHECK(why.detail == "it took too long; ask again.");
     CHECK(why.retry_after_ms > 0);

@@ -57,7 +57,7 @@ TEST_CASE("facts: a fact that the decider rejects becomes a dead letter") {
   const auto sent = send_fact(n, 1, "unwanted");
   n.run_until_idle();
   CHECK(sent->ok());
-  CHECK(n.node().dead_letters({}).at(0)["error"] == "Nobody wants this parcel.");
+  CHECK(n.node().show(operations::list_dead_letters{}).at(0)["error"] == "Nobody wants this parcel.");
 }
 
 TEST_CASE("facts: one for an id that does not exist is a dead letter, and allocates no id") {
@@ -67,11 +67,11 @@ TEST_CASE("facts: one for an id that does not exist is a dead letter, and alloca
   const auto sent = send_fact(n, parcel_id, "delivered");
   n.run_until_idle();
   CHECK(sent->ok());
-  CHECK(resolve_only_letter(n, backlog_action::retry)->detail.ends_with("its receiver does not exist."));
+  CHECK(resolve_only_letter(n, backlog_action::retry)->ends_with("its receiver does not exist."));
   CHECK_FALSE(resolve_only_letter(n, backlog_action::drop));
   n.crash();
   n.run_until_idle();
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   CHECK(n.book("b").resource.id == 2);
 }
 

@@ -168,7 +168,7 @@ TEST_CASE("fan-out: a fan-out whose arguments an upgrade has changed is a dead l
   n.advance(1s);
   CHECK(n.rows_in(storage::table::deadletters) == 1);
   CHECK(n.row<box>("box", 1)->told == 0);
-  n.node().change_backlog({backlog::dead_letters, backlog_action::retry}, [](const auto&) {});
+  n.node().run(operations::change_backlog{{backlog::dead_letters, backlog_action::retry}}, [](const auto&) {});
   n.advance(1s);
   CHECK(n.rows_in(storage::table::deadletters) == 0);
   CHECK(n.row<box>("box", 1)->told == 1);

@@ -22,19 +22,19 @@ actors::runtime_settings drill() {
 }
 
 std::uint64_t add(stepped_node& n, const json& fields) {
-  const auto f = n.node().add_fault(fields);
+  const auto f = n.node().try_read(operations::add_fault{fields});
   if (!f) FAIL(f.why().detail);
   return f->at("id");
 }
 
 std::uint64_t fired(stepped_node& n, std::uint64_t id) {
-  for (const auto& f : n.node().inspect("faults"))
+  for (const auto& f : n.node().show(operations::list_faults{}))
     if (f.at("id") == id) return f.at("fired");
   return 0;
 }
 
 void heal(stepped_node& n) {
-  n.node().remove_faults({});
+  n.node().read(operations::remove_faults{});
   n.run_until_idle();
   n.advance(milliseconds(1300));
 }
@@ -53,10 +53,10 @@ std::string shadow_tags(stepped_node& n, std::uint64_t id) {
 
 TEST_CASE("faults: given a node on which they are not enabled, then none is taken and the hint says how") {
   stepped_node n(test_system(), few_partitions());
-  const auto rejected = n.node().add_fault({{"target", "account"}, {"kind", "throw"}});
+  const auto rejected = n.node().try_read(operations::add_fault{{{"target", "account"}, {"kind", "throw"}}});
   REQUIRE_FALSE(rejected);
   CHECK_THAT(rejected.why().detail, Catch::Contains("faults.enabled"));
-  CHECK(n.node().inspect("faults").empty());
+  CHECK(n.node().show(operations::list_faults{}).empty());
 }
 
 TEST_CASE("faults: given an aggregate that crashes three times, then its message is handled by the fourth life, and nothing is lost") {
@@ -104,7 +104,8 @@ TEST_CASE(
   REQUIRE(p->answers == 1);
   CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(fired(n, id) == n.shared().settings.poison_attempts);
-  CHECK_THAT(n.node().dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("fault " + std::to_string(id)));
+  CHECK_THAT(n.node().show(operations::list_dead_letters{}).at(0).at("error").get<std::string>(),
+             Catch::Contains("fault " + std::to_string(id)));
   heal(n);
   REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).rejected);
   check_accounts(n);
@@ -171,7 +172,7 @@ TEST_CASE("faults: given a link that drops everything, then durable messages arr
   CHECK(shadow_tags(n, 1) == "open,");
   CHECK(n.shared().contexts[2].outbox == 6);
   CHECK(fired(n, id) >= 6);
-  n.node().remove_faults(id);
+  n.node().read(operations::remove_faults{id});
   n.run_until_idle();
   CHECK(shadow_tags(n, 1) == "open,a,b,c,");
   CHECK(shadow_tags(n, 2) == "open,a,b,c,");

@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/reports/fault.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::actors::faults_test {
@@ -108,7 +109,7 @@ TEST_CASE("fault: what does not fit together is rejected with the field and the 
 
 TEST_CASE("fault: what is taken is listed as it was said, with what was filled in") {
   const auto f = good({{"target", "account->shadow"}, {"kind", "drop"}, {"rate", 0.25}, {"durationMs", "500"}, {"note", "a drill"}});
-  auto listed = to_json(f);
+  auto listed = reports::write(report_of(f));
   CHECK(listed.at("seed") > 0);
   listed.erase("seed");
   CHECK(listed == json({{"id", 0},

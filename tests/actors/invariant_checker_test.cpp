@@ -41,12 +41,12 @@ json invariant_of(const json& all, const std::string& name) {
 }
 
 std::string status_of(stepped_node& n, const std::string& invariant) {
-  return invariant_of(n.node().inspect("invariants"), invariant).at("status");
+  return invariant_of(n.node().show(operations::show_invariants{}), invariant).at("status");
 }
 
 /// The invariants without their ages.
 json sums_of(stepped_node& n) {
-  auto all = n.node().inspect("invariants");
+  auto all = n.node().show(operations::show_invariants{});
   for (auto& b : all["invariants"]) {
     b.erase("status");
     b.erase("violated");
@@ -61,10 +61,10 @@ json sums_of(stepped_node& n) {
 TEST_CASE("invariants: given valid orders and a canceled one, then every invariant holds and reports its sums") {
   stepped_node n(crema::cafeteria::cafeteria(), patient());
   n.run_until_idle();
-  CHECK(n.node().inspect("invariants").at("at").is_null());
+  CHECK(n.node().show(operations::show_invariants{}).at("at").is_null());
   for (const auto amt : {1000, 0, 300}) REQUIRE_FALSE(n.ask("order", {}, coffee(amt)).rejected);
   REQUIRE_FALSE(n.ask("order", 1, cancel_order{}).rejected);
-  const auto all = n.node().inspect("invariants");
+  const auto all = n.node().show(operations::show_invariants{});
   CHECK(all.at("status") == "satisfied");
   CHECK(all.at("behind") == 0);
   CHECK(all.at("upTo") == n.node().next_offset() - 1);
@@ -82,7 +82,7 @@ TEST_CASE(
   n.advance(pending * 2);
   n.switch_context("drink", false);
   REQUIRE_FALSE(n.ask("order", {}, coffee()).rejected);
-  const auto drinks = invariant_of(n.node().inspect("invariants"), "drinks");
+  const auto drinks = invariant_of(n.node().show(operations::show_invariants{}), "drinks");
   CHECK(drinks.at("status") == "pending");
   REQUIRE(drinks.at("differences").size() == 1);
   CHECK(drinks.at("differences")[0].at("of") == "order/1");
@@ -94,13 +94,13 @@ TEST_CASE(
   CHECK(status_of(n, "drinks") == "pending");
   n.advance(milliseconds(1));
   CHECK(status_of(n, "drinks") == "violated");
-  CHECK(n.node().inspect("invariants").at("status") == "violated");
+  CHECK(n.node().show(operations::show_invariants{}).at("status") == "violated");
   CHECK(n.node().metrics().find("crema_invariant_violations{invariant=\"drinks\"} 1") != std::string::npos);
   CHECK(testing::conditions_of(n) == "drink is stopped (critical): {\"invariants\":[\"drinks\"],\"messages\":1}\n");
 
   n.switch_context("drink", true);
   n.advance(milliseconds(100));
-  CHECK(n.node().inspect("invariants").at("status") == "satisfied");
+  CHECK(n.node().show(operations::show_invariants{}).at("status") == "satisfied");
   CHECK(n.node().metrics().find("crema_invariant_violations{invariant=\"drinks\"} 0") != std::string::npos);
   CHECK(testing::conditions_of(n).empty());
 }
@@ -116,7 +116,7 @@ TEST_CASE("invariants: given a crash before or after what was counted was writte
     CHECK_FALSE(written());
     n.crash();
     n.run_until_idle();
-    CHECK(invariant_of(n.node().inspect("invariants"), "payments").at("left").at("sum") == 5);
+    CHECK(invariant_of(n.node().show(operations::show_invariants{}), "payments").at("left").at("sum") == 5);
 
     n.advance(written_down_after);
     REQUIRE(written());
@@ -126,7 +126,7 @@ TEST_CASE("invariants: given a crash before or after what was counted was writte
     n.start();
     CHECK(sums_of(n) == before);  // nothing has run yet, so these are the stored sums
     n.switch_context("drink", true);
-    CHECK(n.node().inspect("invariants").at("status") == "satisfied");
+    CHECK(n.node().show(operations::show_invariants{}).at("status") == "satisfied");
   }
 }
 
@@ -138,9 +138,9 @@ TEST_CASE("invariants: given a difference from an earlier run, then it is pendin
   n.stop();
   n.clock().advance(std::chrono::hours(1));
   n.start();
-  CHECK(n.node().inspect("invariants").at("status") != "violated");
+  CHECK(n.node().show(operations::show_invariants{}).at("status") != "violated");
   n.switch_context("drink", true);
-  CHECK(n.node().inspect("invariants").at("status") == "satisfied");
+  CHECK(n.node().show(operations::show_invariants{}).at("status") == "satisfied");
 }
 
 TEST_CASE("invariants: given incorrect stored sums, then verify detects them, and a rebuild corrects them") {
@@ -168,8 +168,8 @@ TEST_CASE("invariants: given incorrect stored sums, then verify detects them, an
   CHECK(storage::rebuild_and_verify(*n.disk(), n.system(), quietly).clean());
   n.start();
   n.run_until_idle();
-  CHECK(n.node().inspect("invariants").at("status") == "satisfied");
-  CHECK(invariant_of(n.node().inspect("invariants"), "payments").at("left").at("sum") == 1);
+  CHECK(n.node().show(operations::show_invariants{}).at("status") == "satisfied");
+  CHECK(invariant_of(n.node().show(operations::show_invariants{}), "payments").at("left").at("sum") == 1);
 }
 
 TEST_CASE("invariants: given events that break a rule, when no work is pending, then verify names their aggregate") {
@@ -193,11 +193,11 @@ TEST_CASE("invariants: given an invariant checker that is killed while orders co
   n.run_until_idle();
   for (int i = 0; i < 5; ++i) {
     const auto under_way = n.send("order", {}, coffee());
-    REQUIRE(n.node().add_fault({{"target", "invariantChecker"}, {"kind", "crash"}, {"count", 1}}).ok());
+    REQUIRE(n.node().try_read(operations::add_fault{{{"target", "invariantChecker"}, {"kind", "crash"}, {"count", 1}}}).ok());
     n.advance(milliseconds(300));
     REQUIRE(under_way->ok());
   }
-  const auto all = n.node().inspect("invariants");
+  const auto all = n.node().show(operations::show_invariants{});
   CHECK(all.at("status") == "satisfied");
   CHECK(all.at("behind") == 0);
   CHECK(invariant_of(all, "payments").at("left").at("sum") == 5);

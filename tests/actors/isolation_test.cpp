@@ -40,9 +40,9 @@ struct cafe : stepped_node {
     CHECK(count_ok(of_others) == std::ssize(of_others));
     for (const auto& c : shared().contexts) CHECK_FALSE(c.bulkhead.opening.get());
   }
-  json actors(actor_filter filter = {}) {
+  json actors(operations::list_actors filter = {}) {
     json report;
-    node().survey_actors(filter, [&](json made) { report = std::move(made); });
+    node().run(filter, [&](const auto& made) { report = reports::write(*made); });
     run_until_idle();
     return report;
   }
@@ -59,7 +59,8 @@ TEST_CASE("isolation: given a busy aggregate, then it serves what it can, reject
   auto s = with_faults();
   s.contexts["sale"].bulkhead.concurrent_max = 2;
   cafe n(s);
-  REQUIRE(n.node().add_fault({{"target", "sale/1"}, {"kind", "slow"}, {"delayMinMs", 40}, {"delayMaxMs", 60}, {"seed", 1}}));
+  REQUIRE(n.node().try_read(
+      operations::add_fault{{{"target", "sale/1"}, {"kind", "slow"}, {"delayMinMs", 40}, {"delayMaxMs", 60}, {"seed", 1}}}));
   n.offer(per_second);
   CHECK(count_ok(n.of_regular) >= 190);
   CHECK(count_ok(n.of_regular) <= 205);
@@ -72,7 +73,7 @@ TEST_CASE("isolation: given a sick aggregate, then only its callers fail, and no
   const std::string kind = GENERATE("throw", "crash", "hang");
   CAPTURE(kind);
   cafe n;
-  REQUIRE(n.node().add_fault({{"target", "sale/1"}, {"kind", kind}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "sale/1"}, {"kind", kind}}}));
   n.offer(30);
   CHECK(count_ok(n.of_regular) == 0);
   n.check_others_are_served();
@@ -81,7 +82,8 @@ TEST_CASE("isolation: given a sick aggregate, then only its callers fail, and no
 TEST_CASE("isolation: the time of a call that timed out is not charged to the next one") {
   cafe n;
   n.advance(5s);
-  REQUIRE(n.node().add_fault({{"target", "sale/1"}, {"kind", "slow"}, {"delayMinMs", 2500}, {"delayMaxMs", 2500}, {"count", 1}}));
+  REQUIRE(n.node().try_read(
+      operations::add_fault{{{"target", "sale/1"}, {"kind", "slow"}, {"delayMinMs", 2500}, {"delayMaxMs", 2500}, {"count", 1}}}));
   for (const auto pause : {800ms, 1800ms}) {
     n.order(n.regular);
     n.run_until_idle();
@@ -104,7 +106,7 @@ TEST_CASE("isolation: given several poison messages to one aggregate, then each 
 
 TEST_CASE("isolation: the list of actors has the worst first, and one actor opens to its mailbox") {
   cafe n;
-  REQUIRE(n.node().add_fault({{"target", "sale/1"}, {"kind", "hang"}}));
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "sale/1"}, {"kind", "hang"}}}));
   for (int i = 0; i < 3; ++i) {
     n.order(n.regular);
     n.run_until_idle();
@@ -129,7 +131,7 @@ TEST_CASE("isolation: the list of actors has at most 100, and counts the others"
   const auto accounts = GENERATE(100, 101);
   for (int i = 0; i < accounts; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "d"}).rejected);
   json report;
-  n.node().survey_actors({0}, [&](json made) { report = std::move(made); });
+  n.node().run(operations::list_actors{0}, [&](const auto& made) { report = reports::write(*made); });
   n.run_until_idle();
   CHECK(report.at("actors").size() == 100);
   CHECK(report.at("more") == accounts - 100);

@@ -222,7 +222,7 @@ TEST_CASE("line batch: given a rule that never returns, then the lines before it
   auto outcome = imported(n, run_of("write", lines));
   if (!outcome.rejected) outcome = imported(n, run_of("write", lines));  // the first run has reached its time limit
   CHECK((outcome.imported + outcome.skipped == 10 && outcome.rejected));
-  CHECK(n.node->dead_letters({}).size() == 1);
+  CHECK(n.node->show(operations::list_dead_letters{}).size() == 1);
   CHECK(imported(n, run_of("write", numbered(20, 5))).imported == 10);
   check_diaries(*n.node, numbered(20, 5), {});
   process::watchdog::configure({});

@@ -116,9 +116,9 @@ TEST_CASE("erasure: in every layout, a participant loses what an ask has brought
     n.wait(1s);
   }
   const auto first_bill = "bill/" + std::to_string(n.rows<bill>("bill").begin()->first);
-  n[0].node().forget({GENERATE(false, true) ? "guest=ann" : first_bill}, false, [](const auto&) {});
+  n[0].node().run(operations::forget{{GENERATE(false, true) ? "guest=ann" : first_bill}, false}, [](const auto&) {});
   n.wait(20s);
-  REQUIRE(n[0].node().inspect("erasures")["erasures"][0]["state"] == "complete");
+  REQUIRE(n[0].node().show(operations::list_erasures{})["erasures"][0]["state"] == "complete");
   std::set<std::string> names;
   for (const auto& [id, c] : n.rows<card>("card")) names.insert(c.guest.substr(0, 10));
   for (const auto& [id, r] : n.rows<reservation>("reservation")) names.insert(r.guest.substr(0, 10));

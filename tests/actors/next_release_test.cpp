@@ -182,8 +182,8 @@ TEST_CASE("next release: an erasure deletes the data of removed fields and conte
     stepped_node n(club<no_phone>(), {}, disk);
     n.run_until_idle();
     REQUIRE_THAT(all_bytes(*disk), Contains("ingeborg") && Contains("555-0100"));
-    const auto state = [&] { return n.node().inspect("erasures")["erasures"][0]["state"]; };
-    n.node().forget({"email=ingeborg@x"}, false, [](const auto&) {});
+    const auto state = [&] { return n.node().show(operations::list_erasures{})["erasures"][0]["state"]; };
+    n.node().run(operations::forget{{"email=ingeborg@x"}, false}, [](const auto&) {});
     for (int left = commits; state() != "complete" && (left > 0 || state().is_null()); left -= n.commit() ? 1 : 0) {
       n.pass_time(10ms);
       n.run_actors();

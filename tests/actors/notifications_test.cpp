@@ -76,8 +76,8 @@ TEST_CASE("notifications: given receivers who reject for good, then theirs are d
   tell(n, "good", 0, 1);
   n.run_until_idle();
   CHECK(told(n) == std::vector<std::string>{"good0"});
-  CHECK(n.node().dead_letters({}).size() == 4);
-  CHECK(n.node().dead_letters({})[0]["error"] == "it answered 422");
+  CHECK(n.node().show(operations::list_dead_letters{}).size() == 4);
+  CHECK(n.node().show(operations::list_dead_letters{})[0]["error"] == "it answered 422");
   CHECK(n.shared().contexts[desk].dead_letters == 4);
   for (int reading = 0; reading < 2; ++reading) {
     const auto metrics = n.node().metrics();
@@ -122,7 +122,7 @@ TEST_CASE("notifications: a notification that exceeds its attempts becomes a dea
   REQUIRE_FALSE(resolve_only_letter(n, backlog_action::retry));
   REQUIRE(n.sink->delivered.size() == 1);
   CHECK(n.sink->tries == std::map<std::string, int>{{n.sink->delivered[0].id, 4}});
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   check_at_rest(n);
 }
 
@@ -133,11 +133,11 @@ TEST_CASE("notifications: an expired notification becomes a dead letter, even ac
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 1);
   n.advance(milliseconds(3000));
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   n.crash();
   n.run_until_idle();
   n.advance(milliseconds(1000));
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   n.advance(milliseconds(1100));
   CHECK(only_dead_letter(n)["error"] == "older than notify.ageMaxMs; last error: not now");
   check_at_rest(n);
@@ -309,7 +309,7 @@ TEST_CASE(
     std::map<std::string, std::string> last;  // by person and subject
     for (const auto& l : n.sink->delivered)
       if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
-    CHECK(n.sink->delivered.size() + n.node().dead_letters({}).size() == 33);
+    CHECK(n.sink->delivered.size() + n.node().show(operations::list_dead_letters{}).size() == 33);
     CHECK(testing::health_of(n)["notifications"]["waitingForRetry"] == 0);
     check_at_rest(n);
   }

@@ -214,7 +214,7 @@ TEST_CASE("overload: given a busy participant that begins to hang, then its circ
   const auto load = GENERATE(0.8, 10.0);
   rng random(1);
   const auto seen = of_asks({.load = load, .duration_ms = 16'000}, random, [](stepped_node& n, std::int64_t now_ms) {
-    if (now_ms == 12'000) REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "hang"}}));
+    if (now_ms == 12'000) REQUIRE(n.node().try_read(operations::add_fault{{{"target", "ledger"}, {"kind", "hang"}}}));
   });
   CHECK(seen.circuit_opened);
 }

@@ -107,11 +107,11 @@ TEST_CASE("owners: given a dead letter, when it is replayed after another user t
     REQUIRE(n.as("bob", {}, rent{"B", "bob"}, idempotency_key{{1}, 1}) == "internal");
   }
   REQUIRE(n.as("ann", {}, rent{"B", "ann"}) == "ann");
-  std::optional<rejection> why;
-  const auto id = n.node().dead_letters({}).at(0).at("id").get<std::uint64_t>();
-  testing::resolve_dead_letter(n.node(), id, true, [&](std::optional<rejection> w) { why = std::move(w); });
+  std::optional<std::string> why;
+  const auto id = n.node().show(operations::list_dead_letters{}).at(0).at("id").get<std::uint64_t>();
+  testing::resolve_dead_letter(n.node(), id, true, [&](auto w) { why = std::move(w); });
   n.run_until_idle();
-  CHECK(why.value().kind == rejection_kind::forbidden);
+  CHECK_THAT(why.value(), Catch::Contains("own"));
 }
 
 TEST_CASE("keys: a command with an empty key, or without one, is rejected") {

@@ -35,7 +35,7 @@ TEST_CASE(
   CHECK(thrown("note:b") == 5);
   CHECK(n.row<shadow>("shadow", id)->tags == "open,a,c,d,");
   CHECK(n.row<account>("account", id)->tags == "open,a,b,c,d,");
-  const auto letters = n.node().dead_letters({});
+  const auto letters = n.node().show(operations::list_dead_letters{});
   REQUIRE(letters.size() == 1);
   CHECK(letters[0]["context"] == "shadow");
   CHECK(letters[0]["message"] == "note");
@@ -67,7 +67,7 @@ TEST_CASE("poison: a replayed dead letter fails again while the cause persists, 
     CHECK_FALSE(resolve_only_letter(n, backlog_action::retry));
     n.advance(milliseconds(100));
     CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
-    CHECK(n.node().dead_letters({}).empty());
+    CHECK(n.node().show(operations::list_dead_letters{}).empty());
     check_at_rest(n);
   }
 }
@@ -79,10 +79,10 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
   always.heal();
-  const auto letter = n.node().dead_letters({})[0]["id"].get<std::uint64_t>();
+  const auto letter = n.node().show(operations::list_dead_letters{})[0]["id"].get<std::uint64_t>();
   int told = 0, rejected = 0;
   for (int i = 0; i < 2; ++i) {
-    resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> why) {
+    resolve_dead_letter(n.node(), letter, true, [&](const auto& why) {
       ++told;
       if (why) ++rejected;
     });
@@ -91,7 +91,7 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   CHECK(told == 2);
   CHECK(rejected == 1);
   CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
-  resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> why) { CHECK(why->kind == rejection_kind::not_found); });
+  resolve_dead_letter(n.node(), letter, true, [&](const auto& why) { CHECK(why.value().starts_with("No entry with this id")); });
   check_at_rest(n);
 }
 
@@ -104,7 +104,7 @@ TEST_CASE("poison: given a dead letter, when it is dropped, then it is gone and 
   always.heal();
   CHECK_FALSE(resolve_only_letter(n, backlog_action::drop));
   n.advance(milliseconds(2000));
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
   check_at_rest(n);
 }
@@ -124,8 +124,8 @@ TEST_CASE(
   CHECK(thrown("decide:x") == 5);
   CHECK(other->ok());
   CHECK(n.row<account>("account", id)->tags == "open,y,");
-  REQUIRE(n.node().dead_letters({}).size() == 1);
-  CHECK(n.node().dead_letters({})[0]["message"] == "deposit");
+  REQUIRE(n.node().show(operations::list_dead_letters{}).size() == 1);
+  CHECK(n.node().show(operations::list_dead_letters{})[0]["message"] == "deposit");
   check_at_rest(n);
 }
 
@@ -153,8 +153,8 @@ TEST_CASE(
   CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(n.row<account>("account", id)->booked == 0);
   CHECK_FALSE(n.row<ledger>("ledger", 1));
-  REQUIRE(n.node().dead_letters({}).size() == 1);
-  CHECK(n.node().dead_letters({})[0]["message"] == "book");
+  REQUIRE(n.node().show(operations::list_dead_letters{}).size() == 1);
+  CHECK(n.node().show(operations::list_dead_letters{})[0]["message"] == "book");
   check_at_rest(n);
 }
 
@@ -176,7 +176,7 @@ TEST_CASE(
     CHECK(n.row<shadow>("shadow", id)->sum == 106);
     CHECK(n.row<ledger>("ledger", 1)->sum == 2);
     if (std::string(name) == "note:b") CHECK(n.row<shadow>("shadow", id)->tags == "open,a,b,c,");
-    CHECK(n.node().dead_letters({}).empty());
+    CHECK(n.node().show(operations::list_dead_letters{}).empty());
     check_at_rest(n);
   }
 }
@@ -258,7 +258,7 @@ TEST_CASE(
   (void)n.ask("account", id, deposit{4, "later"});
   n.advance(milliseconds(20000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
-  CHECK(n.node().dead_letters({}).empty());
+  CHECK(n.node().show(operations::list_dead_letters{}).empty());
   n.switch_context("ledger", true);
   n.advance(milliseconds(10000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,ask1,later,");
@@ -277,7 +277,7 @@ TEST_CASE(
   n.advance(milliseconds(20000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,later,");
   bool listed = false;
-  for (const auto& letter : n.node().dead_letters({})) listed = listed || letter["message"] == "note";
+  for (const auto& letter : n.node().show(operations::list_dead_letters{})) listed = listed || letter["message"] == "note";
   CHECK(listed);
   check_at_rest(n);
 }

@@ -42,7 +42,7 @@ TEST_CASE("background jobs: a view whose projector stalls before its first event
   settings.faults_enabled = true;
   testing::stepped_shards shards(building(), settings, 1);
   auto& n = shards[0];
-  REQUIRE(n.node().add_fault({{"target", "lift/projector"}, {"kind", "stall"}, {"durationMs", 600'000}}).ok());
+  REQUIRE(n.node().try_read(operations::add_fault{{{"target", "lift/projector"}, {"kind", "stall"}, {"durationMs", 600'000}}}).ok());
   shards.wait(2min, 1min);
   CHECK(testing::overdue_jobs(n).empty());
   REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).rejected);
@@ -50,7 +50,7 @@ TEST_CASE("background jobs: a view whose projector stalls before its first event
   CHECK(testing::overdue_jobs(n).empty());
   shards.wait(2s, 1s);
   CHECK(testing::overdue_jobs(n) == "views/incidents: \n");
-  n.node().remove_faults({});
+  n.node().read(operations::remove_faults{});
   shards.wait(1s);
   CHECK(testing::overdue_jobs(n).empty());
 }

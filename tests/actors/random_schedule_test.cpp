@@ -94,7 +94,7 @@ void inject_something(stepped_node& n, player& p) {
       f["count"] = 2;
       break;  // too few to dead-letter a message, even with the armed faults
   }
-  const auto added = n.node().add_fault(f);
+  const auto added = n.node().try_read(operations::add_fault{f});
   if (!added) FAIL(f.dump() << added.why().detail);
 }
 
@@ -134,7 +134,7 @@ void accounts_in_trouble(bool faults, const trouble& meanwhile) {
       meanwhile(n, p);
       if (p.below(3) == 0) p.pass_time();
     }
-    n.node().remove_faults({});
+    n.node().read(operations::remove_faults{});
     settle_everything(n);
     for (const auto& r : all) CHECK(r.answer->answers == 1);
     std::int64_t expected = 0, there = 0, asked = 0, booked_by_accounts = 0, held = 0;
@@ -162,14 +162,14 @@ void kills_stops_and_crashes(stepped_node& n, player& p) {
   if (p.below(12) == 0) kill_random_actor(n, p);
   if (p.below(30) == 0) {
     const auto context = n.system().contexts[p.below(4)].name;
-    n.node().switch_context(context, false, [](std::optional<rejection>) {});
+    n.node().run(operations::switch_context{context, false}, [](const auto&) {});
     for (auto steps = p.below(60); steps > 0; --steps) p.step();
-    n.node().switch_context(context, true, [](std::optional<rejection>) {});
+    n.node().run(operations::switch_context{context, true}, [](const auto&) {});
   }
   if (p.below(40) != 0) return;
   n.crash();
   for (const auto& c : n.system().contexts)  // its start may have been lost
-    if (n.shared().contexts[c.index].stopped) n.node().switch_context(c.name, true, [](std::optional<rejection>) {});
+    if (n.shared().contexts[c.index].stopped) n.node().run(operations::switch_context{c.name, true}, [](const auto&) {});
 }
 
 }  // namespace

@@ -280,7 +280,7 @@ TEST_CASE("reference data: given a shard that has missed a change, then a barrie
   tills all;
   const auto barrier_waits = [&] {
     std::optional<barrier_report> report;
-    all[0].node().probe_barrier({.goal = {1, 1, 1}}, [&](const result<barrier_report>& answer) { report = *answer; });
+    all[0].node().run(operations::probe_barrier{{.goal = {1, 1, 1}}}, [&](const result<barrier_report>& answer) { report = *answer; });
     all.wait(1s);
     return report.value().pending.contains({"reference data", {}, "behind"});
   };

@@ -86,7 +86,7 @@ struct office : with_gateway, stepped_shards {
 
   void sign_contract() { REQUIRE_FALSE(shard_of("contract").ask("contract", {}, sign{}).rejected); }
   void resume_calls() {
-    for (shard_id s = 0; s < size(); ++s) (*this)[s].node().resume_calls({}, [](const auto&) {});
+    for (shard_id s = 0; s < size(); ++s) (*this)[s].node().run(operations::resume_calls{}, [](const auto&) {});
     run_until_idle();
   }
   // The offsets of all records from the signing on.

@@ -94,7 +94,7 @@ struct office : with_courier, stepped_shards {
   void resume() {
     for (shard_id s = 0; s < size(); ++s) {
       const auto done = std::make_shared<bool>(false);
-      (*this)[s].node().resume_calls({}, [done](const std::optional<rejection>& why) { *done = !why; });
+      (*this)[s].node().run(operations::resume_calls{}, [done](const std::optional<rejection>& why) { *done = !why; });
       run_until_idle();
       REQUIRE(*done);
     }
@@ -251,7 +251,8 @@ TEST_CASE("restored calls: webhooks move to their receivers' shards, and a dead 
     while (!stored->done()) REQUIRE(n[0].commit());
   };
   webhook(7);
-  resolve_dead_letter(n[0].node(), n[0].node().dead_letters({}).at(0)["id"].get<std::uint64_t>(), false, [](const auto&) {});
+  resolve_dead_letter(n[0].node(), n[0].node().show(operations::list_dead_letters{}).at(0)["id"].get<std::uint64_t>(), false,
+                      [](const auto&) {});
   webhook(8);
   webhook(1);
   for (const shard_id shards : {2U, 3U}) n.restore(shards);

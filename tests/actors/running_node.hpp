@@ -8,6 +8,7 @@
 
 #include "actors/shard.hpp"
 #include "actors/supervision/services.hpp"
+#include "core/operations/operations.hpp"
 #include "storage/node_store.hpp"
 
 namespace crema::testing {

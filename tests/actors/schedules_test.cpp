@@ -133,14 +133,14 @@ TEST_CASE("schedules: settings give the expression and the time zone, and the re
   const auto [zone, due] = GENERATE(table<std::string, std::string>({{"", "05:30"}, {"Asia/Shanghai", "06:30"}}));
   s.system["hourly.timeZone"] = zone;
   diaries n(hourly(), 2, s);
-  CHECK_FALSE(n[0].node().inspect("schedules").at(0).contains("lastDue"));
+  CHECK_FALSE(n[0].node().show(operations::list_schedules{}).at(0).contains("lastDue"));
   n.pass(180min);
   CHECK(n.text() == due + " ");
-  const auto shown = n[0].node().inspect("schedules").at(0);
+  const auto shown = n[0].node().show(operations::list_schedules{}).at(0);
   CHECK(shown["timeZone"] == (zone.empty() ? "Asia/Seoul" : zone));
   CHECK(shown["lastDue"].get<std::string>().starts_with("2021-02-25T" + due));
   CHECK(shown["nextDue"].get<std::string>().starts_with("2021-02-26T" + due));
-  CHECK(n[1].node().inspect("schedules").empty());
+  CHECK(n[1].node().show(operations::list_schedules{}).empty());
 }
 
 TEST_CASE("schedules: without an expression, or without a command, nothing is recorded") {
@@ -222,7 +222,7 @@ TEST_CASE("background jobs: work that a schedule begins is overdue an hour after
   s.invariant("pages", "Each page is written.").compared_by("hourly").left("due", adds<written>).right("written", adds<written>);
   diaries n(std::move(s).build());
   until = n[0].clock().wall();
-  const auto invariants = [&] { return n[0].node().inspect("invariants"); };
+  const auto invariants = [&] { return n[0].node().show(operations::show_invariants{}); };
   n.pass(115min);
   CHECK((overdue_jobs(n[0]).empty() && invariants()["status"] == "satisfied" &&
          invariants()["invariants"][0]["comparedUntil"] == to_iso_text(until)));

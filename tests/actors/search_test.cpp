@@ -92,7 +92,7 @@ TEST_CASE("search: a stopped context cannot be searched, like a microservice tha
   const auto switch_customers = [&](bool running) {
     for (shard_id shard = 0; shard < w.system.size(); ++shard)
       if (w.system[shard].system().context_named("customer").microservice.shards(w.system.size()).contains(shard))
-        w.system[shard].node().switch_context("customer", running, [](const auto&) {});
+        w.system[shard].node().run(operations::switch_context{"customer", running}, [](const auto&) {});
     w.system.run_until_idle();
   };
   switch_customers(false);

@@ -26,7 +26,7 @@ std::vector<std::string> stepped_node::event_names() {
 
 void stepped_node::switch_context(std::string_view name, bool running) {
   const auto switched = std::make_shared<bool>(false);  // the callback may outlive this call if a test fails
-  node().switch_context(name, running, [switched](std::optional<rejection> why) { *switched = !why; });
+  node().run(operations::switch_context{std::string(name), running}, [switched](const auto& done) { *switched = done.ok(); });
   run_until_idle();
   for (int i = 0; i < 100 && !*switched; ++i) advance(std::chrono::milliseconds(1));
   REQUIRE(*switched);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/operations/operations.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "testkit/virtual_node.hpp"

@@ -21,7 +21,7 @@ bool stop_at(const scenario& story, const std::string& context, int step, bool c
   for (int i = 0; i < step; ++i)
     if (!n.step()) return false;
   const auto stopped = std::make_shared<bool>(false);
-  n.node().switch_context(context, false, [stopped](std::optional<rejection> why) { *stopped = !why; });
+  n.node().run(operations::switch_context{context, false}, [stopped](const auto& done) { *stopped = done.ok(); });
   n.run_until_idle();
   n.advance(milliseconds(700));
   CHECK(*stopped);
@@ -124,7 +124,7 @@ TEST_CASE(
     plain_node n;
     const auto told = std::make_shared<std::size_t>(0);
     for (const bool running : words)
-      n.node().switch_context("shadow", running, [told](std::optional<rejection> why) { *told += why ? 0U : 1U; });
+      n.node().run(operations::switch_context{"shadow", running}, [told](const auto& done) { *told += done ? 1U : 0U; });
     n.run_until_idle();
     n.advance(milliseconds(50));
     CHECK(*told == words.size());
@@ -158,7 +158,8 @@ TEST_CASE("stopped context: given a node that ends before the choice is durable,
   stepped_node n(cafeteria::cafeteria(), few_partitions());
   n.run_until_idle();
   std::vector<completion> told;
-  n.node().switch_context("payment", false, [&](const std::optional<rejection>& why) { told.push_back(completion_of(why)); });
+  n.node().run(operations::switch_context{"payment", false},
+               [&](const auto& done) { told.push_back(done ? completion::done : completion_of(done.why())); });
   n.crash();
   CHECK(told == std::vector{completion::unknown});
 }
@@ -186,7 +187,7 @@ TEST_CASE("starting system: a request at any step of startup is either accepted 
 TEST_CASE("starting system: given a system that starts, when it is ready for the first time, then every context takes requests") {
   stepped_node n(cafeteria::cafeteria(), few_partitions());
   while (!n.node().ready()) REQUIRE(n.step());
-  for (const auto& c : n.node().inspect("contexts")) CHECK(c["state"] == "running");
+  for (const auto& c : n.node().show(operations::list_contexts{})) CHECK(c["state"] == "running");
 }
 
 }  // namespace crema::stopped_context_test

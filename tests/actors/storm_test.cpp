@@ -33,7 +33,7 @@ figures beside_accounts(bool that_fail) {
   s.active_max = 2 * arrivals;
   plain_node n(s);
   n.shared().contexts[2].last_id = arrivals;  // the lower ids are those of the accounts' shadows
-  if (that_fail) REQUIRE(n.node().add_fault({{"target", "account"}, {"kind", "throw"}}));
+  if (that_fail) REQUIRE(n.node().try_read(operations::add_fault{{{"target", "account"}, {"kind", "throw"}}}));
   n.run_until_idle();
 
   struct probe {

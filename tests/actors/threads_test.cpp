@@ -166,7 +166,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
         (void)n.node->list({false, 0}, {});
         (void)n.ordered_by("01");
         (void)n.node->events({});
-        (void)n.node->inspect("supervisors");
+        (void)n.node->show(operations::show_supervisors{});
         (void)n.node->metrics();
       }
     });
@@ -226,10 +226,10 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
         nlohmann::json f{{"target", target}, {"kind", kind}};
         if (std::string(kind) != "stall") f["rate"] = 0.2;
         if (round % 8 == 2 || round % 8 == 6) f["delayMaxMs"] = 3;
-        const auto added = n.node->add_fault(f);
+        const auto added = n.node->try_read(operations::add_fault{f});
         if (!added) ++not_taken;
-        while (!done && added && n.node->inspect("faults").back().at("fired") == 0) std::this_thread::yield();
-        if (round % 3 == 2) (void)n.node->remove_faults({});
+        while (!done && added && n.node->show(operations::list_faults{}).back().at("fired") == 0) std::this_thread::yield();
+        if (round % 3 == 2) (void)n.node->read(operations::remove_faults{});
       }
     });
     std::vector<std::thread> threads;
@@ -247,7 +247,7 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
     done = true;
     vandal.join();
     CHECK(not_taken == 0);
-    (void)n.node->remove_faults({});
+    (void)n.node->read(operations::remove_faults{});
     running_node::until([&] { return n.all_settled() && n.counted() == standing; });
     CHECK(n.counted() == standing);
     n.node->stop();
@@ -264,8 +264,9 @@ TEST_CASE("threads: given a rule that never returns after its participant's step
   settings.threads = 1;  // it has spawned actors before it is lost
   running_node n(directory.path, billing(), settings);
   CHECK(n.ask("bill", {}, compose<open_bill_forever>(total{1000})).rejected.value().kind == rejection_kind::failed);
-  CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("open_bill_forever of bill/1 did not return"));
-  running_node::until([&] { return n.node->locks({}).at("locks").empty() && n.all_settled(); });
+  CHECK_THAT(n.node->show(operations::list_dead_letters{}).at(0).at("error").get<std::string>(),
+             Catch::Contains("open_bill_forever of bill/1 did not return"));
+  running_node::until([&] { return n.node->show(operations::list_locks{}).at("locks").empty() && n.all_settled(); });
   CHECK_FALSE(n.node->get({false, n.system.context_named("charge").index}, 1));
   CHECK_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).rejected);
   process::watchdog::configure({});
@@ -277,8 +278,8 @@ TEST_CASE("threads: given a rule that never returns in a batch of asks, then the
   running_node n(directory.path, billing(), {});
   for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).rejected);
   CHECK(n.ask("bill", {}, charge_forever{}).rejected);
-  running_node::until([&] { return !n.node->dead_letters({}).empty(); });
-  CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(),
+  running_node::until([&] { return !n.node->show(operations::list_dead_letters{}).empty(); });
+  CHECK_THAT(n.node->show(operations::list_dead_letters{}).at(0).at("error").get<std::string>(),
              Catch::Contains("add_charge_forever of charge/1 did not return"));
   CHECK_FALSE(n.ask("bill", {}, compose<move_charge>(total{5})).rejected);
   process::watchdog::configure({});

@@ -21,7 +21,7 @@ struct waiting_node : stepped_node {
     run_until_idle();
     (void)ask("account", {}, deposit{1, "open"});
   }
-  json messages() { return node().outbox({}).at("messages"); }
+  json messages() { return node().show(operations::list_outbox{}).at("messages"); }
   std::string now() { return to_iso_text(clock().wall()); }
   void nobody_can_be_told() {
     sink->answers = [](const outgoing_notification&) { return delivery_report{call_result::kind::retry, "busy"}; };
@@ -37,8 +37,8 @@ TEST_CASE("outbox: given a stopped context, when a message waits for it, then it
   const auto message =
       json{{"id", n.messages().at(0).at("id")}, {"kind", "message"}, {"from", "account/1"}, {"to", "shadow/1"}, {"message", "note"},
            {"state", "context stopped"},        {"since", n.now()}};
-  CHECK(n.node().outbox({}) == json{{"messages", json::array({message})}, {"more", 0}});
-  CHECK(n.node().outbox({accounts}).at("messages").empty());
+  CHECK(n.node().show(operations::list_outbox{}) == json{{"messages", json::array({message})}, {"more", 0}});
+  CHECK(n.node().show(operations::list_outbox{{accounts}}).at("messages").empty());
   n.switch_context("shadow", true);
   CHECK(n.messages().empty());
 }
@@ -67,7 +67,7 @@ TEST_CASE(
   n.nobody_can_be_told();
   (void)n.ask("account", 1, deposit{1, "to bert: one"});
   (void)n.ask("account", 1, deposit{1, "to bert: two"});
-  const auto all = n.node().outbox({desk}).at("messages");
+  const auto all = n.node().show(operations::list_outbox{{desk}}).at("messages");
   REQUIRE(all.size() == 2);
   CHECK(all[0]["message"] == "notification");
   CHECK(all[0]["state"] == "failing");
@@ -105,7 +105,7 @@ TEST_CASE("outbox: given more messages than are listed, then failing ones come f
   }
   n.nobody_can_be_told();
   (void)n.ask("account", 1, deposit{1, "b"});
-  const auto found = n.node().outbox({});
+  const auto found = n.node().show(operations::list_outbox{});
   const auto& all = found["messages"];
   REQUIRE(all.size() == 100);
   CHECK(found["more"] == 7);
@@ -122,7 +122,7 @@ TEST_CASE("outbox: a filter finds messages beyond those that are listed, and a d
   (void)n.ask("account", 1, deposit{1, "b"});
   (void)n.ask("account", {}, deposit{1, "c"});
   const auto count = [&](const backlog_filter& filter) {
-    const auto list = n.node().outbox(filter);
+    const auto list = n.node().show(operations::list_outbox{filter});
     const auto selected = change_backlog(n, {backlog::outbox, backlog_action::drop, filter, true}).done;
     CHECK(list["messages"].size() + list["more"].get<std::size_t>() == selected);
     return selected;
@@ -162,7 +162,7 @@ TEST_CASE("outbox: a retry ends the backoff of a failing message, and names what
   n.switch_context("ledger", true);
   const auto outcome = change_backlog(n, {backlog::outbox, backlog_action::retry});
   CHECK((outcome.done == 1 && outcome.skipped == 1));
-  CHECK(outcome.entries.at(1).rejected.value().detail == "This message is not waiting for a retry, so there is nothing to retry.");
+  CHECK(outcome.entries.at(1).reason == "This message is not waiting for a retry, so there is nothing to retry.");
   n.advance(milliseconds(2));
   CHECK(n.row<shadow>("shadow", 1)->tags == "open,ask1,later,");
   CHECK(change_backlog(n, {backlog::outbox, backlog_action::drop, {.kind = "timer"}}).skipped == 1);
@@ -175,9 +175,9 @@ TEST_CASE("outbox: given two drops that race with the start of the context, then
   const int commits = GENERATE(0, 1, 2, 3);
   std::uint64_t dropped = 0, skipped = 0;
   for (int i = 0; i < 2; ++i)
-    n.node().change_backlog({backlog::outbox, backlog_action::drop}, [&](const backlog_outcome& o) {
-      dropped += o.done;
-      skipped += o.skipped;
+    n.node().run(operations::change_backlog{{backlog::outbox, backlog_action::drop}}, [&](const auto& o) {
+      dropped += o->done;
+      skipped += o->skipped;
     });
   n.run_actors();
   for (int i = 0; i < commits; ++i) {

@@ -1,4 +1,5 @@
 // An erasure rewrites rows without locks, and must keep the constraints true by itself.
+#include "core/operations/operations.hpp"
 #include "tests/actors/disk_image.hpp"
 #include "tests/constraints/shop.hpp"
 
@@ -11,11 +12,11 @@ namespace {
 void forget(shop& n, const std::string& subject) {
   auto& first = n.shard_of("customer");
   const auto completed = [&] {
-    const auto all = first.node().inspect("erasures")["erasures"];
+    const auto all = first.node().show(operations::list_erasures{})["erasures"];
     return std::count_if(all.begin(), all.end(), [](const nlohmann::json& e) { return e.at("state") == "complete"; });
   };
   const auto before = completed();
-  first.node().forget({subject}, false, [](const auto&) {});
+  first.node().run(operations::forget{{subject}, false}, [](const auto&) {});
   for (int i = 0; i < 1000 && completed() == before; ++i) n.wait(20ms, 20ms);
   REQUIRE(completed() == before + 1);
 }

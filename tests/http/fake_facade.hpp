@@ -13,6 +13,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/base/telemetry/span_excerpt.hpp"
+#include "core/operations/operations.hpp"
 #include "core/ports/system_facade.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/reports/health_report.hpp"
@@ -194,18 +195,28 @@ class facade : public shard_facade {
   bool too_slow = false;
   bool is_ready = true;
   bool ready() const noexcept override { return is_ready; }
-  bool live() const noexcept override { return injected.empty() || injected.back().at("kind") != "zombie"; }
+  bool live() const noexcept override { return injected.empty() || injected.back().kind != "zombie"; }
   std::vector<condition> conditions;
   health_report health() const override { return {{{"journal", nlohmann::json::object()}}, conditions}; }
   nlohmann::json cluster_status() const override { return nullptr; }
-  void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override { done({{"id", filter.id}}); }
-  nlohmann::json inspect(std::string_view report) const override {
-    if (report == "faults") return injected;
-    if (report == "invariants") return {{"status", "satisfied"}, {"behind", 0}, {"invariants", nlohmann::json::array()}};
-    return {{"reports", report}};
+  void perform(operations::any_call call) override {
+    std::visit([this](const auto& one) { one.done(answer(one.operation)); }, call.of);
   }
+  template <class Operation>
+  operations::outcome<Operation> answer(const Operation&) {
+    if constexpr (std::is_void_v<typename Operation::response>)
+      return std::nullopt;
+    else
+      return typename Operation::response();
+  }
+  std::vector<reports::fault> answer(const operations::list_faults&) { return injected; }
+  reports::invariants answer(const operations::show_invariants&) { return {.status = "satisfied"}; }
+  reports::active_actors answer(const operations::list_actors& asked) { return {.more = asked.id}; }
+  reports::context_state answer(const operations::switch_context& asked) { return {asked.name, asked.running ? "running" : "stopped"}; }
+  rejection answer(const operations::change_node&) { return rejection::not_found("This node is standalone."); }
   nlohmann::json traces(std::string_view) const override { return nlohmann::json::array(); }
-  std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t, std::uint64_t id) const override {
+  std::unique_ptr<causal_tree_draft> answer(const operations::trace_causes& asked) {
+    const auto id = asked.id;
     struct without_steps final : causal_tree_draft {
       const telemetry::span_query& query_for_other_nodes() const noexcept override { return query; }
       bool set_remote_spans(std::vector<telemetry::span_excerpt>) override { return false; }
@@ -219,44 +230,28 @@ class facade : public shard_facade {
     if (rows.contains(id)) draft->tree = {{"aggregate", "cup/" + std::to_string(id)}, {"steps", nlohmann::json::array()}};
     return draft;
   }
-  nlohmann::json locks(std::optional<std::uint16_t> context) const override {
-    return {{"locks", nlohmann::json::array()}, {"more", context ? 1 : 0}};
+  reports::locks answer(const operations::list_locks& asked) { return {.more = asked.context ? 1U : 0U}; }
+  reports::outbox answer(const operations::list_outbox& asked) { return {.more = asked.filter.context ? 1 : 0}; }
+  std::optional<rejection> answer(const operations::resolve_call& asked) {
+    resolved_with.push_back(asked.given);
+    return std::nullopt;
   }
-  nlohmann::json outbox(const backlog_filter& filter) const override {
-    return {{"messages", nlohmann::json::array()}, {"more", filter.context ? 1 : 0}};
+  result<nlohmann::json> answer(const operations::run_settlement_step&) { return reports::write(reports::losses()); }
+  barrier_report answer(const operations::probe_barrier&) { return {.end = 1}; }
+  reports::backlog_change answer(const operations::change_backlog& asked) {
+    backlog_changes.push_back(asked.change);
+    return {asked.change.is_dry_run};
   }
-  nlohmann::json calls(const backlog_filter&) const override {
-    return {{"services", nlohmann::json::array()}, {"calls", nlohmann::json::array()}, {"more", 0}};
+  result<reports::fault> answer(const operations::add_fault& asked) {
+    if (!asked.fields.contains("kind")) return rejection::invalid("kind", "Field 'kind' is required.");
+    auto& added = injected.emplace_back(reports::read<reports::fault>(asked.fields));
+    added.id = ++last_fault;
+    return added;
   }
-  void resolve_call(entry_id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override {
-    resolved_with.push_back(std::move(response));
-    done(std::nullopt);
+  reports::removed_faults answer(const operations::remove_faults& asked) {
+    return {std::erase_if(injected, [&](const reports::fault& f) { return !asked.id || f.id == *asked.id; })};
   }
-  void run_settlement_step(const nlohmann::json&, settlement_handler done) override {
-    done(result<nlohmann::json>(nlohmann::json{{"open", nlohmann::json::array()}, {"complete", true}}));
-  }
-  void probe_barrier(const barrier_probe&, std::function<void(result<barrier_report>)> done) override { done(barrier_report{.end = 1}); }
-  void forget(const std::vector<std::string>&, bool, erasure_handler done) override {
-    done(result<nlohmann::json>(nlohmann::json::object()));
-  }
-  void resume_calls(std::optional<std::uint16_t>, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
   std::string metrics() const override { return "up 1\n"; }
-  void switch_context(std::string_view, bool, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
-  nlohmann::json dead_letters(const backlog_filter&) const override { return {{"reports", "deadletters"}}; }
-  void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override {
-    backlog_changes.push_back(change);
-    done({});
-  }
-  result<nlohmann::json> add_fault(const nlohmann::json& fields) override {
-    if (!fields.contains("kind")) return rejection::invalid("kind", "Field 'kind' is required.");
-    auto f = fields;
-    f["id"] = ++last_fault;
-    injected.push_back(f);
-    return f;
-  }
-  std::size_t remove_faults(std::optional<std::uint64_t> id) override {
-    return std::erase_if(injected, [&](const nlohmann::json& f) { return !id || f.at("id") == *id; });
-  }
   void backup(const backup_request&, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
 
   /// Adds a cup as if it had been ordered.
@@ -285,7 +280,7 @@ class facade : public shard_facade {
   std::function<void()> on_ask;                       ///< called first, on the caller's thread
   std::function<void(const event_query&)> on_events;  ///< called first, on the reading thread
   std::function<void()> on_list;                      ///< the same
-  std::vector<nlohmann::json> injected;
+  std::vector<reports::fault> injected;
   std::uint64_t last_fault = 0;
   std::vector<backlog_change> backlog_changes;
   std::vector<std::optional<http_response>> resolved_with;

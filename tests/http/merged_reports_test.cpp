@@ -1,5 +1,4 @@
-#include "http/handlers/merged_reports.hpp"
-
+// The reports of several shards, merged as the rows of their paths say.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -7,6 +6,7 @@
 #include <vector>
 
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/shard_faults.hpp"
 
 namespace crema::http::merged_reports_test {
 
@@ -31,7 +31,9 @@ const system_declaration& two_microservices() {
 }
 
 json merged(const char* path, std::vector<json> parts, shard_mask missing = {}, std::vector<std::string> leaders = {}) {
-  return merger_of(path)({two_microservices(), std::move(parts), missing, std::move(leaders)});
+  const auto rows = fixed_paths({});
+  return std::ranges::find(rows, std::string_view(path), &fixed_path::path)
+      ->response.merge({two_microservices(), std::move(parts), missing, std::move(leaders)});
 }
 
 const auto tree_without_drink = R"({"name": "root", "children": [{"name": "drink", "state": "running", "running": true}]})"_json;
@@ -44,7 +46,7 @@ TEST_CASE("merged reports: each report of the leaders has a merger") {
   for (const auto& path : fixed_paths({})) {
     INFO(path.path);
     if (has(path.traits, path_trait::by_leader) && !has(path.traits, path_trait::is_fault) && path.allow.starts_with("GET"))
-      CHECK((merger_of(path.path) != nullptr));
+      CHECK((path.response.merge != nullptr));
   }
 }
 
@@ -53,16 +55,17 @@ TEST_CASE("merged reports: counts are added, the worst state and the oldest age 
     "services": [{"name": "stripe", "state": "running", "circuit": "OPEN", "waiting": 1, "oldestAgeMs": 500}]})"_json;
   const auto paused = R"({"calls": [{"state": "failing"}], "more": 2,
     "services": [{"name": "stripe", "state": "paused", "circuit": "HALF_OPEN", "waiting": 2, "oldestAgeMs": 900, "rejection": "no"}]})"_json;
-  const auto both = R"({"calls": [{"state": "failing"}, {"state": "queued"}], "more": 3,
-    "services": [{"name": "stripe", "state": "paused", "circuit": "OPEN", "waiting": 3, "oldestAgeMs": 900, "rejection": "no"}]})"_json;
-  CHECK(merged("/actuator/calls", {calm, json(), paused}) == both);
+  const auto both = merged("/actuator/calls", {calm, json(), paused});
+  CHECK((both["calls"].size() == 2 && both["calls"][0]["state"] == "failing" && both["more"] == 3 && !both.contains("newer")));
+  CHECK(both["services"] ==
+        R"([{"name": "stripe", "state": "paused", "circuit": "OPEN", "waiting": 3, "oldestAgeMs": 900, "rejection": "no"}])"_json);
   CHECK(merged("/actuator/calls", {paused, calm, json()}) == both);
 }
 
 TEST_CASE("merged reports: given a microservice that does not answer, then its context is unavailable, whatever the others say") {
   const shard_mask drink_is_missing(0b100);
   CHECK(merged("/actuator/supervisors", {tree_without_drink, tree_without_drink, json()}, drink_is_missing).at("children") ==
-        R"([{"name": "drink", "state": "unavailable"}])"_json);
+        R"([{"name": "drink", "state": "unavailable", "lifetime": "", "restarts": 0}])"_json);
 
   const auto contexts = R"([{"name": "order", "state": "running"}, {"name": "drink", "state": "running", "outbox": 3}])"_json;
   const auto all = merged("/actuator/contexts", {contexts, contexts, json()}, drink_is_missing);
@@ -88,7 +91,9 @@ TEST_CASE("merged reports: the slots of a bulkhead count once for each node of i
 TEST_CASE("merged reports: a fault of several shards is listed once, and a fault of one shard names it") {
   const auto first = R"([{"id": 100000, "fired": 1, "state": "over"}, {"id": 1, "fired": 0, "state": "on"}])"_json;
   const auto second = R"([{"id": 1, "fired": 5, "state": "on"}, {"id": 100000, "fired": 2, "state": "on"}])"_json;
-  CHECK(merge_faults({two_microservices(), {json(), first, second}}) == R"([{"id": 100000, "fired": 3, "state": "on"},
+  auto all = reports::write(merge_faults({two_microservices(), {json(), first, second}}));
+  for (auto& fault : all) CHECK(fault.erase("target") + fault.erase("kind") == 2);
+  CHECK(all == R"([{"id": 100000, "fired": 3, "state": "on"},
     {"id": 1, "shard": 1, "fired": 0, "state": "on"}, {"id": 1, "shard": 2, "fired": 5, "state": "on"}])"_json);
 }
 

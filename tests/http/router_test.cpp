@@ -783,8 +783,9 @@ TEST_CASE("router: operations and their token") {
   CHECK(s.run(method::get, "/actuator/prometheus").body == "up 1\n");
   CHECK(json::parse(s.run(method::get, "/actuator/invariants").body)["status"] == "satisfied");
   CHECK(s.run(method::post, "/actuator/invariants").status == 405);
-  for (const std::string report : {"circuitbreakers", "supervisors", "contexts", "deadletters"})
-    CHECK(json::parse(s.run(method::get, "/actuator/" + report).body)["reports"] == report);
+  CHECK(json::parse(s.run(method::get, "/actuator/circuitbreakers").body).contains("circuitBreakers"));
+  CHECK(json::parse(s.run(method::get, "/actuator/supervisors").body).contains("children"));
+  for (const std::string list : {"contexts", "deadletters"}) CHECK(s.run(method::get, "/actuator/" + list).body == "[]");
   CHECK(s.run(method::get, "/actuator/contexts/cup").status == 404);
   CHECK(s.run(method::post, "/actuator/contexts/cup/pause").status == 404);
   for (const std::string path : {"/actuator/locks", "/actuator/outbox"}) {

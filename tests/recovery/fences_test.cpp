@@ -4,7 +4,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
-#include "core/queries/settlement.hpp"
+#include "core/operations/settlement.hpp"
 #include "recovery/protocol/lost_record_search.hpp"
 #include "tests/actors/disk_image.hpp"
 #include "tests/actors/stepped_shards.hpp"
@@ -141,17 +141,15 @@ struct bank : testing::stepped_shards {
   }
 
   json items() {
-    json report{{"open", json::array()}, {"settled", json::array()}};
-    for (shard_id s = 0; s < size(); ++s)
-      for (const auto own = (*this)[s].node().inspect("losses"); const auto& item : own.at("open")) report["open"].push_back(item);
-    join_open_items(report);
-    return report.at("open");
+    std::vector<json> parts;
+    for (shard_id s = 0; s < size(); ++s) parts.push_back((*this)[s].node().show(operations::list_losses{}));
+    return reports::write(operations::merged<operations::list_losses>({system(), parts}).open);
   }
   void write_off() {
     auto ids = json::array();
     for (const auto& item : items()) ids.push_back(item.at("id"));
     for (shard_id s = 0; s < size(); ++s)
-      (*this)[s].node().run_settlement_step({{"step", "close"}, {"ids", ids}, {"writesOff", true}}, [](const auto&) {});
+      (*this)[s].node().run(operations::run_settlement_step{{{"step", "close"}, {"ids", ids}, {"writesOff", true}}}, [](const auto&) {});
     wait(3s);
     REQUIRE(items().empty());
   }

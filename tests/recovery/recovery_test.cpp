@@ -54,7 +54,7 @@ struct split_cafeteria : testing::stepped_shards {
   }
   std::set<std::string> open_items(std::string_view context) {
     std::set<std::string> ids;
-    for (const auto report = shard_of(context).node().inspect("losses"); const auto& item : report.at("open"))
+    for (const auto report = shard_of(context).node().show(operations::list_losses{}); const auto& item : report.at("open"))
       ids.insert(item.at("id").get<std::string>());
     return ids;
   }

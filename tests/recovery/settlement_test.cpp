@@ -1,5 +1,5 @@
 // An operator resolves the open items of a loss, or writes them off. Then invariants, health and verify are green, and show the next fault.
-#include "core/queries/settlement.hpp"
+#include "core/operations/settlement.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -62,7 +62,8 @@ struct damaged_cafeteria : testing::stepped_shards {
     const auto in_all_shards = [this](const json& step, const settlement_handler& done) {
       std::vector<result<json>> answers;
       if (step.at("step") == fails_at) return done(rejection::stopped("A shard is down."));
-      for (shard_id s = 0; s < size(); ++s) (*this)[s].node().run_settlement_step(step, [&](const auto& a) { answers.push_back(a); });
+      for (shard_id s = 0; s < size(); ++s)
+        (*this)[s].node().run(operations::run_settlement_step{step}, [&](const auto& a) { answers.push_back(a); });
       run_until_idle();
       for (int i = 0; i < 200 && answers.size() < size(); ++i) wait(100ms);
       REQUIRE(answers.size() == size());
@@ -81,13 +82,14 @@ struct damaged_cafeteria : testing::stepped_shards {
   json listed(const char* which) {
     auto all = json::array();
     for (shard_id s = 0; s < size(); ++s)
-      for (const auto report = (*this)[s].node().inspect("losses"); const auto& item : report.at(which)) all.push_back(item);
+      for (const auto report = (*this)[s].node().show(operations::list_losses{}); const auto& item : report.at(which)) all.push_back(item);
     return all;
   }
   bool is_satisfied() {
     wait(3s);
     bool satisfied = true;
-    for (shard_id s = 0; s < size(); ++s) satisfied = satisfied && (*this)[s].node().inspect("invariants").at("status") == "satisfied";
+    for (shard_id s = 0; s < size(); ++s)
+      satisfied = satisfied && (*this)[s].node().show(operations::show_invariants{}).at("status") == "satisfied";
     return satisfied;
   }
 
@@ -117,7 +119,7 @@ TEST_CASE("settlement: given items that are written off, then all is green, also
   c.crash();
   CHECK(c.is_satisfied());
   c.verify();
-  const auto invariants = c.shard_of("order").node().inspect("invariants");
+  const auto invariants = c.shard_of("order").node().show(operations::show_invariants{});
   CHECK(invariants.at("invariants").at(0).at("writtenOff") == json{{"ids", 2}, {"difference", 2}});
 
   c.restore(in.is_split ? 3 * (c.size() - 1) / in.shards + 1 : 3);

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "core/base/text/text.hpp"
+#include "core/operations/operations.hpp"
 #include "recovery/restore/restore.hpp"
 #include "recovery/restore/restored_erasures.hpp"
 #include "storage/backup/download.hpp"
@@ -257,7 +258,7 @@ class backup_check {
     if (found == customers_.end()) return;
     found->may_be_erased = true;
     const auto number = static_cast<std::size_t>(found - customers_.begin());
-    m.member->facade().shard(0).forget({"phoneNumber=" + phone_of(number)}, false, [this, number](const auto& accepted) {
+    m.member->facade().shard(0).run(operations::forget{{"phoneNumber=" + phone_of(number)}, false}, [this, number](const auto& accepted) {
       if (accepted) {
         customers_[number].erased_ms = clock_ms();
         ++out_.erasures;

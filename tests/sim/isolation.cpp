@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/supervision/services.hpp"
+#include "core/operations/operations.hpp"
 #include "testkit/sim/decision_log.hpp"
 #include "testkit/sim/request_record.hpp"
 #include "testkit/sim/sites/site.hpp"
@@ -54,7 +55,8 @@ class isolation_run {
     const auto victim = hot->needs_each_time[random_.below(hot->needs_each_time.size())];
     const auto trouble = "while " + victim + " has the fault " + fault.at("kind").get<std::string>() + ", ";
     fault["target"] = victim;
-    if (const auto added = node().node().add_fault(fault); !added) throw std::logic_error(fault.dump() + ": " + added.why().detail);
+    if (const auto added = node().node().try_read(operations::add_fault{fault}); !added)
+      throw std::logic_error(fault.dump() + ": " + added.why().detail);
     check_others(offer_load(hot->operation, others), trouble);
     for (const auto& c : node().system().contexts)
       found_.expect(!node().shared().contexts[c.index].bulkhead.opening.get(), trouble, "the circuit of '", c.name, "' opens");

@@ -7,7 +7,8 @@
 
 #include "actors/supervision/services.hpp"
 #include "core/declaration/microservices.hpp"
-#include "core/queries/settlement.hpp"
+#include "core/operations/operations.hpp"
+#include "core/operations/settlement.hpp"
 #include "storage/tables/epoch_history.hpp"
 #include "storage/tables/open_items.hpp"
 #include "testkit/sim/checks.hpp"
@@ -186,7 +187,8 @@ class outage_run {
     const auto in_all_shards = [this](const nlohmann::json& step, const settlement_handler& done) {
       const auto answers = std::make_shared<std::vector<result<nlohmann::json>>>();
       const auto shards = site_->running_shards();
-      for (auto* const s : shards) s->node().run_settlement_step(step, [answers](const auto& a) { answers->push_back(a); });
+      for (auto* const s : shards)
+        s->node().run(operations::run_settlement_step{step}, [answers](const auto& a) { answers->push_back(a); });
       if (!pass_until([&] { return answers->size() == shards.size(); })) return found_.add("a settlement does not end");
       auto all = nlohmann::json::array();
       for (const auto& a : *answers) {
@@ -213,7 +215,7 @@ class outage_run {
     }
     if (!is_at_rest()) return found_.add(when, ", the system does not become idle: ", site_->why_not_converged());
     for (auto* const shard : site_->running_shards())
-      if (const auto invariants = shard->node().inspect("invariants");
+      if (const auto invariants = shard->node().show(operations::show_invariants{});
           must_hold && !system_.invariants.empty() && invariants["status"] != "satisfied")
         found_.add(when, ", the invariants do not hold: ", invariants.dump());
   }

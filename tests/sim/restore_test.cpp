@@ -9,6 +9,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "core/encoding/json.hpp"
+#include "core/operations/operations.hpp"
 #include "recovery/restore/restore.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
@@ -96,17 +97,17 @@ class running_system {
   }
 
   void switch_context(const std::string& name, bool running) {
-    for (auto& n : nodes_) n.node().switch_context(name, running, [](const auto&) {});
+    for (auto& n : nodes_) n.node().run(operations::switch_context{name, running}, [](const auto&) {});
   }
   void let_throw(const std::string& context) {
-    for (auto& n : nodes_) REQUIRE(n.node().add_fault({{"target", context}, {"kind", "throw"}}));
+    for (auto& n : nodes_) REQUIRE(n.node().try_read(operations::add_fault{{{"target", context}, {"kind", "throw"}}}));
   }
 
   /// Replays in an order that is independent of the shards. Returns a description and the result of each replay.
   std::vector<std::string> replay_dead_letters() {
     std::multimap<std::string, std::pair<actors::shard*, std::uint64_t>> all;
     for (auto& n : nodes_)
-      for (auto letter : n.node().dead_letters({})) {
+      for (auto letter : n.node().show(operations::list_dead_letters{})) {
         const auto id = letter.at("id").get<std::uint64_t>();
         letter.erase("id");
         all.emplace(dump_json(letter), std::pair(&n.node(), id));

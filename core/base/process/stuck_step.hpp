@@ -32,11 +32,4 @@ struct stuck_step {
   }
 };
 
-template <class Json>
-void to_json(Json& j, const stuck_step& s) {
-  j = {{"step", s.name()},       {"context", s.context},        {"message", s.message},
-       {"ageMs", s.age.count()}, {"abandoned", s.is_abandoned}, {"stack", s.stack}};
-  if (s.aggregate != 0) j["aggregate"] = s.subject();
-}
-
 }  // namespace crema::process

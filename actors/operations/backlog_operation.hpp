@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "actors/supervision/services.hpp"
-#include "core/queries/backlog.hpp"
+#include "core/operations/operations.hpp"
 
 namespace crema::actors {
 
@@ -29,25 +29,32 @@ class backlog_operation : public std::enable_shared_from_this<backlog_operation>
   ~backlog_operation();
 
   void select(const storage::snapshot& now, const replay_check& reject_replay);
-  void start(const caf::actor& root, const letter_resolver& resolve, std::function<void(backlog_outcome)> done);
+  void start(const caf::actor& root, const letter_resolver& resolve, operations::handler<operations::change_backlog> done);
 
  private:
+  struct entry {
+    entry_id id;
+    std::string message = {}, from = {}, to = {};  // empty if unknown
+    std::optional<rejection> rejected = {};
+  };
   struct attempt {
-    backlog_outcome::entry shown;
+    entry shown;
     stored_message_ptr waiting;  // null for a dead letter
   };
 
   std::optional<rejection> obstacle_of(const storage::stored_message& m) const;
   void add(entry_id id, const storage::stored_message& m, std::optional<rejection> obstacle, stored_message_ptr waiting);
-  void skip(backlog_outcome::entry e);
+  void skip(entry e);
 
   services& shared_;  // may already be destroyed when the destructor runs
   const backlog_change change_;
   const std::size_t limit_ = shared_.settings.backlog_change_max;
   std::set<entry_id> missing_ = change_.filter.ids;
   std::map<entry_id, attempt> attempts_;  // after start(), each attempt is written only by its own callback
-  backlog_outcome outcome_;
-  std::function<void(backlog_outcome)> done_;
+  // `limit_` applies to the listed entries that were attempted, and again to those that were skipped without an attempt.
+  std::vector<entry> listed_;
+  reports::backlog_change outcome_{change_.is_dry_run};
+  operations::handler<operations::change_backlog> done_;
 };
 
 }  // namespace crema::actors

@@ -33,15 +33,10 @@ struct settlement_request {
 };
 
 using settlement_handler = std::function<void(const result<nlohmann::json>&)>;
-/// Runs one step in every shard (shard_operations::run_settlement_step). `done` receives an array of the shards' responses, or a rejection.
+/// Runs one step in every shard (operations::run_settlement_step). `done` receives an array of the shards' responses, or a rejection.
 using settlement_step_runner = std::function<void(const nlohmann::json& step, settlement_handler done)>;
 
-/// `done` is called on any thread. It receives a JSON object: "settled" has the ids of the settled items, and "complete" is false if more
-/// items are open than the shards have listed.
+/// `done` is called on any thread, with the JSON of a reports::settlement_outcome.
 void settle_open_items(const settlement_request& wanted, const settlement_step_runner& in_all_shards, const settlement_handler& done);
-
-/// Merges the entries that several shards have for the same item. The lists `open` and `settled` in `report` must contain the entries of
-/// all shards.
-void join_open_items(nlohmann::json& report);
 
 }  // namespace crema

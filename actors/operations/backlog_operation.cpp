@@ -1,4 +1,4 @@
-#include "actors/backlog_operation.hpp"
+#include "actors/operations/backlog_operation.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,9 +18,15 @@ backlog_operation::~backlog_operation() {
   for (auto& [id, a] : attempts_) {
     const auto is = completion_of(a.shown.rejected);
     ++(is == completion::done ? outcome_.done : is == completion::not_done ? outcome_.skipped : outcome_.unknown);
-    if (++named <= limit_) outcome_.entries.push_back(std::move(a.shown));
+    if (++named <= limit_) listed_.push_back(std::move(a.shown));
   }
-  std::ranges::sort(outcome_.entries, {}, &backlog_outcome::entry::id);
+  std::ranges::sort(listed_, {}, &entry::id);
+  for (const auto& e : listed_) {
+    const auto is = completion_of(e.rejected);
+    outcome_.entries.push_back({e.id.text(), std::string(is == completion::not_done ? "skipped" : name_of(is)),
+                                reports::unless_empty(e.message), reports::unless_empty(e.from), reports::unless_empty(e.to),
+                                e.rejected ? std::optional(e.rejected->detail) : std::nullopt});
+  }
   done_(std::move(outcome_));
 }
 
@@ -73,7 +79,7 @@ void backlog_operation::add(entry_id id, const storage::stored_message& m, std::
     const auto& context = shared_.system.contexts[a.context];
     return aggregate_name(context.name, context.service ? 0 : a.id);
   };
-  backlog_outcome::entry e{id, std::string(command_name(m.payload)), m.from.id == 0 ? "" : name(m.from), name(m.to), std::move(obstacle)};
+  entry e{id, std::string(command_name(m.payload)), m.from.id == 0 ? "" : name(m.from), name(m.to), std::move(obstacle)};
   if (e.rejected) return skip(std::move(e));
   // One request normally changes at most `limit_` entries. That limit does not apply when waiting messages are retried. A retried message
   // stays in the backlog, so with a limit, every request would select the same messages and never reach the rest.
@@ -84,11 +90,12 @@ void backlog_operation::add(entry_id id, const storage::stored_message& m, std::
   ++outcome_.more;
 }
 
-void backlog_operation::skip(backlog_outcome::entry e) {
-  if (++outcome_.skipped <= limit_) outcome_.entries.push_back(std::move(e));
+void backlog_operation::skip(entry e) {
+  if (++outcome_.skipped <= limit_) listed_.push_back(std::move(e));
 }
 
-void backlog_operation::start(const caf::actor& root, const letter_resolver& resolve, std::function<void(backlog_outcome)> done) {
+void backlog_operation::start(const caf::actor& root, const letter_resolver& resolve,
+                              operations::handler<operations::change_backlog> done) {
   done_ = std::move(done);
   if (change_.is_dry_run) return;
   std::map<storage::outbox_queue, waiting_change> queues;
