@@ -327,7 +327,7 @@ health_report shard::health() const {
   auto report = shard_health(*shared_, *guarded_, ready() || recovered_, dead_letter_counts_);
   if (!copier_) return report;
   report.add_job(copier_->job(), shared_->time.wall());
-  report.details["viewCopy"] = copier_->health();
+  report.set(copier_->health());
   return report;
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <nlohmann/json.hpp>
 
 #include "core/base/process/process.hpp"
 #include "core/base/process/watched_thread.hpp"
@@ -68,10 +67,8 @@ void view_copier::stop() {
 
 std::uint64_t view_copier::behind() const { return storage::journal_follower::lag(position_, storage::next_sequence(*from_.read())); }
 
-nlohmann::json view_copier::health() const {
-  nlohmann::json j{{"connected", connected_.load()}};
-  if (position_ != 0) j["behind"] = behind();
-  return j;
+reports::view_copy_health view_copier::health() const {
+  return {connected_.load(), position_ != 0 ? std::optional(behind()) : std::nullopt};
 }
 
 telemetry::background_job view_copier::job() const { return progress_.report(job_name, time_.steady_ms(), age_max); }

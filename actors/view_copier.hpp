@@ -6,7 +6,6 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <span>
 #include <string>
@@ -20,6 +19,7 @@
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
 #include "core/queries/barrier.hpp"
+#include "core/reports/health_components.hpp"
 #include "storage/layout/shard_map.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/global_view.hpp"
@@ -38,7 +38,7 @@ class view_copier {
 
   /// Reports whether the external database is connected, and how many events are not copied to it yet. health() and job() are thread-safe,
   /// and may be called after stop().
-  nlohmann::json health() const;
+  reports::view_copy_health health() const;
   telemetry::background_job job() const;
   /// Returns how the external database lags behind, or nullopt if it reflects all records before `goal`. `goal` has the end of each shard's
   /// journal. Thread-safe.

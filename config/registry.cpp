@@ -10,6 +10,7 @@
 
 #include "config/text_formats.hpp"
 #include "core/base/text/text.hpp"
+#include "core/reports/setting.hpp"
 
 namespace crema::config {
 
@@ -234,21 +235,19 @@ nlohmann::json explain_json(const values& v) {
   auto out = nlohmann::json::array();
   for (const auto& d : v.declared().all()) {
     if (d.constant && v.get(d.name) == d.default_value) continue;
-    nlohmann::json one{{"name", d.name},
-                       {"type", name_of(d.type)},
-                       {"meaning", d.meaning},
-                       {"default", to_json(d, d.default_value)},
-                       {"bounds", bounds_text(d)},
-                       {"value", to_json(d, v.get(d.name))},
-                       {"origin", v.origin(d.name)},
-                       {"environment", environment_name(d.name)},
-                       {"secret", d.secret},
-                       {"restart", true}};
-    if (d.type == kind::integer || d.type == kind::decimal) one.update({{"min", d.min}, {"max", d.max}});
-    for (const auto& variable : d.also_from) one["alsoFrom"].push_back(variable.name);
-    if (!d.unit.empty()) one["unit"] = d.unit;
-    if (!d.choices.empty()) one["choices"] = d.choices;
-    out.push_back(std::move(one));
+    reports::setting one{d.name,           std::string(name_of(d.type)),
+                         d.meaning,        to_json(d, d.default_value),
+                         bounds_text(d),   to_json(d, v.get(d.name)),
+                         v.origin(d.name), environment_name(d.name),
+                         d.secret,         true};
+    if (d.type == kind::integer || d.type == kind::decimal) {
+      one.min = d.min;
+      one.max = d.max;
+    }
+    one.unit = reports::unless_empty(d.unit);
+    if (!d.choices.empty()) one.choices = d.choices;
+    for (const auto& variable : d.also_from) (one.also_from ? *one.also_from : one.also_from.emplace()).push_back(variable.name);
+    out.push_back(reports::write(one));
   }
   return out;
 }

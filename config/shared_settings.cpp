@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "config/settings.hpp"
-#include "core/declaration/permissions.hpp"
+#include "core/reports/permissions.hpp"
 
 namespace crema::config {
 
@@ -39,7 +39,7 @@ using single_grant = std::tuple<std::string, std::string, std::string, std::stri
 
 std::set<single_grant> single_grants_of(const system_declaration& system) {
   std::set<single_grant> all;
-  const auto permissions = permissions_of(system);
+  const auto permissions = reports::write(reports::permissions_of(system));
   for (const auto& collection : permissions.items())
     for (const auto& grant : collection.value())
       for (const auto& operation : grant.at("may"))

@@ -37,7 +37,8 @@ void add_findings(health_report& to, const context_declaration& c, const storage
           {condition_type::constraints_unchecked, c.name, rows + " cannot be checked now.", {{condition_type::open_losses}}});
     } else {
       to.conditions.push_back({condition_type::constraint_violated, c.name, rows + ": " + constraint + "."});
-      to.details["constraints"]["violations"].push_back({{"context", c.name}, {"constraint", constraint}, {"ids", ids}});
+      const reports::constraints_health::violation found{c.name, constraint, ids};
+      to.change<reports::constraints_health>([&](auto& shown) { shown.violations.push_back(found); });
     }
   }
   if (progress.unlisted > 0)

@@ -20,7 +20,7 @@ namespace {
 
 void add_journal_health(health_report& to, const journal& j) {
   constexpr std::chrono::seconds blocked_after{3};
-  to.details["journal"] = {{"queue", j.depth()}};
+  to.set(reports::journal_health{j.depth()});
   if (j.failed()) to.conditions.push_back({condition_type::journal_blocked, {}, "A write to the journal has failed."});
   if (j.commit_age() >= blocked_after)
     to.conditions.push_back({condition_type::journal_blocked, {}, "A commit has been blocked for over 3 s, and all changes wait for it."});
@@ -29,13 +29,10 @@ void add_journal_health(health_report& to, const journal& j) {
 void add_storage_health(health_report& to, const services& shared) {
   const auto usage = shared.store.usage();
   const auto damaged = shared.scrub.damaged.load();
-  auto& room = to.details["storage"] = {{"bytesUsed", usage.bytes_used},
-                                        {"bytesLimit", usage.bytes_limit},
-                                        {"bytesInMemory", usage.memory_bytes},
-                                        {"slowsCommits", usage.slows_commits},
-                                        {"damagedValues", damaged}};
+  reports::storage_health room{usage.bytes_used, usage.bytes_limit, usage.memory_bytes, damaged, usage.slows_commits};
   const auto missing = shared.store.current_shortage();
-  if (missing != storage::shortage::none) room["shortage"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
+  if (missing != storage::shortage::none) room.shortage = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
+  to.set(room);
   if (!shared.store.has_capacity())
     to.conditions.push_back({condition_type::disk_full,
                              {},
@@ -52,18 +49,19 @@ void add_storage_health(health_report& to, const services& shared) {
 
 void add_clock_health(health_report& to, const services& shared, const guarded_clock& clock) {
   const auto now = clock.snapshot();
-  auto& j = to.details["clock"] = {{"jumps", now.jumps}};
-  if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
+  reports::clock_health shown{now.jumps};
+  if (now.jumps > 0) shown.last_jump = reports::clock_health::jump{to_iso_text(now.last_jump_at), now.last_jump_ms};
   if (now.system_clock_offset_ms != 0) {
-    j["machineOffsetMs"] = now.system_clock_offset_ms;
+    shown.machine_offset_ms = now.system_clock_offset_ms;
     to.conditions.push_back(
         {condition_type::wrong_clock, {}, "The machine's clock has jumped. The node adopts the new time only if the jump persists."});
   }
   if (const auto ahead = shared.records.last().ms - clock.wall().ms; ahead > shared.settings.clock_jump_min.count()) {
-    j["recordsAheadMs"] = ahead;
+    shown.records_ahead_ms = ahead;
     to.conditions.push_back(
         {condition_type::wrong_clock, {}, "The newest records have timestamps in the future, according to the node's clock."});
   }
+  to.set(shown);
 }
 
 // Reports the messages that this shard cannot send to `receiver`, because the microservice that runs that context is down.
@@ -81,14 +79,15 @@ void add_waiting_messages(health_report& to, const services& shared, const conte
 void add_context_health(health_report& to, const services& shared, const context_declaration& c) {
   const auto& s = shared.contexts[c.index];
   const auto outages = outages_of(shared.system, c.index);
-  if (is_shown(shared, c) && !shared.locations.is_foreign(c)) to.details["contexts"]["details"][c.name] = s.running ? "UP" : "STOPPED";
+  if (is_shown(shared, c) && !shared.locations.is_foreign(c))
+    to.change<reports::contexts_health>([&](auto& shown) { shown.details[c.name] = s.running ? "UP" : "STOPPED"; });
   if (s.stopped) {
     const auto messages = static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.undelivered()));
     to.conditions.push_back({.type = condition_type::context_stopped, .subject = c.name, .waiting = {messages}});
   }
   add_waiting_messages(to, shared, c);
   if (!shared.dispatcher.has_capacity(c.index)) {
-    to.details["outbox"]["full"].push_back(c.name);
+    to.change<reports::outbox_health>([&](auto& shown) { shown.full.push_back(c.name); });
     to.conditions.push_back({condition_type::outbox_full, c.name, "Requests that would send more messages to this context are rejected."});
   }
   const circuit_state circuit = s.bulkhead.state;
@@ -102,9 +101,10 @@ void add_context_health(health_report& to, const services& shared, const context
                                        : "Requests that need this context are rejected with 503.",
                              outages});
   if (c.service) return;
-  auto& notifications = to.details["notifications"];
-  notifications["failingReceivers"] = notifications.value("failingReceivers", 0U) + s.failing_receivers;
-  notifications["waitingForRetry"] = notifications.value("waitingForRetry", 0U) + s.waiting_for_receivers;
+  to.change<reports::notifications_health>([&](auto& shown) {
+    shown.failing_receivers += s.failing_receivers;
+    shown.waiting_for_retry += s.waiting_for_receivers;
+  });
   if (s.failing_receivers > 0)
     to.conditions.push_back({.type = condition_type::notifications_failing, .subject = c.name, .waiting = {s.waiting_for_receivers}});
 }
@@ -147,7 +147,7 @@ void add_shards_health(health_report& to, const services& shared) {
   const auto shards = shared.settings.place.shards;
   for (shard_id shard = 0; shard < shards; ++shard) {
     if ((shared.open_circuits >> shard & 1U) == 0) continue;
-    to.details["asks"]["openCircuits"].push_back(shard);
+    to.change<reports::asks_health>([&](auto& shown) { shown.open_circuits.push_back(shard); });
     const auto microservice = microservice_of(shared.system, {shard, shards});
     const auto name = microservice ? microservice_name(shared.system, *microservice) : std::string();
     to.conditions.push_back({condition_type::shard_unresponsive,
@@ -156,9 +156,9 @@ void add_shards_health(health_report& to, const services& shared) {
                              {{condition_type::microservice_down, name}, {condition_type::no_leader, name}}});
   }
   if (shared.partners && shared.partners->is_recovering()) {
-    auto& awaited = to.details["recovery"]["waitsFor"] = shared.partners->awaited_names();
-    for (const auto& name : awaited)
-      to.conditions.push_back({condition_type::recovering, {}, "The recovery is waiting for " + name.get<std::string>() + "."});
+    const auto awaited = shared.partners->awaited_names();
+    to.set(reports::recovery_health{awaited});
+    for (const auto& name : awaited) to.conditions.push_back({condition_type::recovering, {}, "The recovery is waiting for " + name + "."});
   }
   for (auto& problem : shared.unreadable.problems()) to.conditions.push_back({condition_type::unreadable_input, {}, std::move(problem)});
 }
@@ -181,7 +181,7 @@ void add_stored_health(health_report& to, const services& shared, dead_letter_co
 // background job.
 void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds) {
   for (const auto& b : builds) {
-    to.details["builds"]["unfinished"].push_back(show_build(b));
+    to.change<reports::builds_health>([&](auto& shown) { shown.unfinished.push_back(report_of_build(b)); });
     const auto progress =
         b.total == 0 ? count_of(b.done, "key") + " examined."
                      : std::to_string(100 * b.done / b.total) + " % (" + std::to_string(b.done) + " of " + std::to_string(b.total) + ").";

@@ -72,7 +72,7 @@ std::vector<shard_job> background_jobs_report(services& shared);
 std::vector<telemetry::background_job> scheduled_work_report(const services& shared);
 /// Returns the unfinished builds, or an empty list if their states cannot be read. The scrub and the reads of views report that error.
 std::vector<storage::build_state> readable_builds(const storage::store& of);
-nlohmann::json show_build(const storage::build_state& b);
+reports::context::build report_of_build(const storage::build_state& b);
 /// Adds the component "builds" to the health report, with an entry for each unfinished build of a view or index. Adds nothing if there are
 /// none.
 void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds);

@@ -93,7 +93,7 @@ void add_services_health(health_report& to, const services& shared) {
   const auto all = services_report(shared, {});
   if (all.empty()) return;
   for (const auto& service : all) add_conditions(to, service);
-  to.details["services"]["details"] = reports::write(all);
+  to.set(reports::services_health{all});
 }
 
 void add_services_health(health_report& to, const system_declaration& system, const system_settings& settings,

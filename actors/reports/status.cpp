@@ -226,9 +226,7 @@ std::vector<storage::build_state> readable_builds(const storage::store& of) try 
   return storage::unfinished_builds(*of.read());
 } catch (const std::exception&) { return {}; }
 
-static reports::context::build report_of_build(const storage::build_state& b) { return {b.name, std::string(b.status()), b.done, b.total}; }
-
-json show_build(const storage::build_state& b) { return reports::write(report_of_build(b)); }
+reports::context::build report_of_build(const storage::build_state& b) { return {b.name, std::string(b.status()), b.done, b.total}; }
 
 static reports::loss_item report_of_item(const storage::loss_item& item, const system_declaration& system) {
   reports::loss_item shown{

@@ -13,7 +13,7 @@
 #include "core/base/telemetry/span_excerpt.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/encoding/principal_codec.hpp"
+#include "core/reports/traces.hpp"
 #include "storage/queries/causal_tree.hpp"
 
 namespace crema::actors {
@@ -25,6 +25,7 @@ namespace {
 using storage::causal_step;
 using telemetry::span;
 using telemetry::span_excerpt;
+using shown_step = reports::causal_step;
 using span_id = std::array<std::uint8_t, 8>;
 
 // Two times that are at most this far apart count as the same moment, because the journal stores only whole milliseconds.
@@ -35,7 +36,10 @@ constexpr std::size_t recent_max = 20;
 
 std::int64_t end_of(const span& s) { return s.start_us + s.duration_us; }
 
-void keep_last(json& list) {
+// A double holds a time in microseconds exactly.
+double shown_time(std::int64_t us) { return static_cast<double>(us); }
+
+void keep_last(auto& list) {
   if (list.size() > recent_max) list.erase(list.begin(), list.end() - recent_max);
 }
 
@@ -59,12 +63,17 @@ struct delivery_key {
 
 // Calls `visit` for each timestamp in the steps and their descendants.
 template <class Visit>
-void for_each_time(json& steps, const Visit& visit) {
+void for_each_time(std::vector<shown_step>& steps, const Visit& visit) {
+  const auto visit_starts = [&visit](auto& list) {
+    if (list)
+      for (auto& one : *list) visit(one.start_ms);
+  };
   for (auto& step : steps) {
-    for (const auto* const name : {"queuedMs", "handledMs", "committedMs", "startMs"})
-      if (step.contains(name)) visit(step[name]);
-    for (const auto* const name : {"tries", "marks", "steps"})
-      if (step.contains(name)) for_each_time(step[name], visit);
+    for (auto* const at : {&step.queued_ms, &step.handled_ms, &step.committed_ms})
+      if (*at) visit(**at);
+    visit_starts(step.tries);
+    visit_starts(step.marks);
+    for_each_time(step.steps, visit);
   }
 }
 
@@ -86,9 +95,9 @@ struct tree_setting {
   milliseconds ask_time_limit;
 };
 
-// Converts the journal's steps to JSON, and adds details from the tracing spans that the nodes still have in memory: sub-millisecond times,
-// waits and failures, and the steps that left no journal record. Timestamps are microseconds of the wall clock, until make_times_relative()
-// converts them.
+// Converts the journal's steps to a report, and adds details from the tracing spans that the nodes still have in memory: sub-millisecond
+// times, waits and failures, and the steps that left no journal record. Timestamps are microseconds of the wall clock, until
+// make_times_relative() converts them.
 class tree_writer {
  public:
   tree_writer(const tree_setting& shared, std::span<const span_excerpt> excerpts) : shared_(shared), excerpts_(excerpts) {
@@ -97,28 +106,28 @@ class tree_writer {
     for (auto& [trace, spans] : by_trace_) sort_by_end(spans);
   }
 
-  json conversation(const causal_step& root) {
+  shown_step conversation(const causal_step& root) {
     has_all_marks_ = true;
-    auto j = write(root, {});
-    j["marksComplete"] = has_all_marks_;
-    return j;
+    auto shown = write(root, {});
+    shown.has_all_marks = has_all_marks_;
+    return shown;
   }
 
   /// Returns the rejected requests and asks to this aggregate, except those that already appear in the causal tree.
-  json rejections(const telemetry::span_query& asked, bool& complete) {
+  std::vector<shown_step> rejections(const telemetry::span_query& asked, bool& complete) {
     auto found = rejections_in(excerpts_, asked);
     std::erase_if(found, [&](const span& s) { return shown_.contains(s.context.span_id); });
     complete = complete && found.size() <= recent_max;
     // Leave out each rejection whose trace was not fetched. Such a rejection is either too old to be listed, or happened after the traces
     // to fetch were chosen.
     std::erase_if(found, [&](const span& s) { return !asked.traces.contains(s.context.trace_id); });
-    json all = json::array();
+    std::vector<shown_step> all;
     for (const auto& rejection_mark : std::span(found).last(std::min(found.size(), recent_max))) {
       const auto* const ask = find_span(rejection_mark.context, "ask", rejection_mark.parent);
       has_all_marks_ = true;
-      auto j = write_unrecorded(delivery_key::of(rejection_mark), ask != nullptr ? *ask : rejection_mark, false);
-      j["marksComplete"] = has_all_marks_;
-      all.push_back(std::move(j));
+      auto shown = write_unrecorded(delivery_key::of(rejection_mark), ask != nullptr ? *ask : rejection_mark, false);
+      shown.has_all_marks = has_all_marks_;
+      all.push_back(std::move(shown));
     }
     return all;
   }
@@ -182,22 +191,22 @@ class tree_writer {
     return true;
   }
 
-  json write(const causal_step& s, origin from) {
-    json j{{"aggregate", subject_of(s)}, {"cause", storage::name_of(s.cause)}, {"state", storage::name_of(s.state)}};
-    if (!s.message.empty()) j["message"] = s.message;
-    if (s.due_ms > 0) j["dueAt"] = to_iso_text({s.due_ms});
-    if (s.next_trace) j["nextTraceId"] = trace_id_text(*s.next_trace);
+  shown_step write(const causal_step& s, origin from) {
+    shown_step shown{subject_of(s), std::string(storage::name_of(s.cause)), std::string(storage::name_of(s.state))};
+    if (!s.message.empty()) shown.message = s.message;
+    if (s.due_ms > 0) shown.due_at = to_iso_text({s.due_ms});
+    if (s.next_trace) shown.next_trace_id = trace_id_text(*s.next_trace);
     if (s.previous_trace) {
-      j["previousTraceId"] = trace_id_text(*s.previous_trace);
-      j["traceId"] = trace_id_text(*s.sender);
+      shown.previous_trace_id = trace_id_text(*s.previous_trace);
+      shown.trace_id = trace_id_text(*s.sender);
     }
-    if (s.queued) j["queuedMs"] = s.queued->ms * 1000;
+    if (s.queued) shown.queued_ms = shown_time(s.queued->ms * 1000);
     if (s.record) {
-      j["sequence"] = offset_of(s.record->sequence, s.shard);
-      j["handledMs"] = s.record->at.ms * 1000;
-      if (has_several_shards(shared_.system, shared_.shards)) j["shard"] = s.shard;
-      if (!s.node.empty()) j["node"] = s.node;
-      if (s.cause != storage::step_cause::notification) add_record(j, s);
+      shown.sequence = offset_of(s.record->sequence, s.shard);
+      shown.handled_ms = shown_time(s.record->at.ms * 1000);
+      if (has_several_shards(shared_.system, shared_.shards)) shown.shard = s.shard;
+      if (!s.node.empty()) shown.node = s.node;
+      if (s.cause != storage::step_cause::notification) add_record(shown, s);
     }
     if (s.sender)
       from = {s.sender->trace_id, s.queued->ms * 1000};
@@ -206,156 +215,155 @@ class tree_writer {
     has_all_marks_ = has_all_marks_ && has_all_marks(s, from);
     std::optional<delivery_key> key;
     if (s.call)
-      add_call(j, *s.call, s);
+      add_call(shown, *s.call, s);
     else if (s.cause == storage::step_cause::notification)
-      add_failed_notifications(j, s);
+      add_failed_notifications(shown, s);
     else
-      key = add_delivery(j, s);
-    json recorded = json::array();
+      key = add_delivery(shown, s);
+    std::vector<shown_step> recorded;
     for (const auto& next : s.steps) recorded.push_back(write(next, from));
     // Write the steps without a record after the recorded steps, because each mark (a span of a wait or failure) is shown only at the first
     // step that it matches.
-    auto& steps = j["steps"] = key ? unrecorded_asks(*key, s.record ? s.record->trace.span_id : span_id{}) : json::array();
-    for (auto& next : recorded) steps.push_back(std::move(next));
-    return j;
+    if (key) shown.steps = unrecorded_asks(*key, s.record ? s.record->trace.span_id : span_id{});
+    std::ranges::move(recorded, std::back_inserter(shown.steps));
+    return shown;
   }
 
   // Adds the times, waits and failures of the delivery of the message that caused the step.
-  std::optional<delivery_key> add_delivery(json& j, const causal_step& s) {
+  std::optional<delivery_key> add_delivery(shown_step& shown, const causal_step& s) {
     if (!s.record && !s.sender) return std::nullopt;
     const bool is_dead = s.record && s.record->dead_lettered;
     delivery_key key{s.sender ? *s.sender : s.record->trace, shared_.system.contexts[s.subject.context].name, s.message, s.subject.id};
     if (const auto* const handled = s.record && !is_dead ? find_span(s.record->trace, "handle", s.record->trace.span_id) : nullptr) {
       key = delivery_key::of(*handled);
-      add_times(j, s, *handled);
+      add_times(shown, s, *handled);
     } else if (!s.sender && !is_dead) {  // a dead letter's record has its sender's span
       key.sender.span_id = {};           // the sender's span is unknown, so match no span
     }
     // The failed delivery of a dead letter and its later replay have the same parent span, so only the time tells their spans apart. Spans
     // that begin after the dead letter was recorded belong to the replay.
     const auto until_us = is_dead && !s.steps.empty() ? s.record->at.ms * 1000 + same_moment_us : std::numeric_limits<std::int64_t>::max();
-    add_marks(j, key.sender, [&](const span& mark) { return key.has(mark) && mark.start_us <= until_us; });
+    add_marks(shown, key.sender, [&](const span& mark) { return key.has(mark) && mark.start_us <= until_us; });
     return key;
   }
 
-  void add_times(json& j, const causal_step& step, const span& handled) {
+  void add_times(shown_step& shown, const causal_step& step, const span& handled) {
     const auto key = delivery_key::of(handled);
     auto queued_us = handled.start_us;
     for (const auto& s : spans_of(handled.context)) {
-      if (s.kind == "commit" && s.parent == handled.context.span_id) j["committedMs"] = end_of(s);
+      if (s.kind == "commit" && s.parent == handled.context.span_id) shown.committed_ms = shown_time(end_of(s));
       if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
     }
     // If a message was read back from disk, its spans show only the part of its wait since that read. So if the spans begin later than the
     // time at which the journal says that the message was queued, keep the journal's time.
-    if (!step.queued || queued_us - step.queued->ms * 1000 <= same_moment_us) j["queuedMs"] = queued_us;
-    j["handledMs"] = end_of(handled);
-    if (!handled.note.empty()) j["notes"].push_back(handled.note);
+    if (!step.queued || queued_us - step.queued->ms * 1000 <= same_moment_us) shown.queued_ms = shown_time(queued_us);
+    shown.handled_ms = shown_time(end_of(handled));
+    if (!handled.note.empty()) shown.notes = {handled.note};
   }
 
   // Adds the marks (spans of waits and failures) that `belongs` selects. Equal marks are merged into one mark with a count. No mark is
   // shown twice.
   template <class Belongs>
-  void add_marks(json& j, const trace_context& t, const Belongs& belongs) {
-    json marks = json::array();
+  void add_marks(shown_step& shown, const trace_context& t, const Belongs& belongs) {
+    std::vector<reports::mark> marks;
     for (const auto kind : mark_names)
       for (const auto& s : spans_of(t)) {
         if (s.kind != kind || !belongs(s) || !shown_.insert(s.context.span_id).second) continue;
-        const auto is_same = [&](const json& m) { return m["kind"] == kind && m.value("note", "") == s.note; };
-        if (const auto same = std::find_if(marks.begin(), marks.end(), is_same); same != marks.end()) {
-          (*same)["count"] = (*same)["count"].template get<std::uint64_t>() + 1;
+        const auto is_same = [&](const reports::mark& m) { return m.kind == kind && m.note.value_or("") == s.note; };
+        if (const auto same = std::ranges::find_if(marks, is_same); same != marks.end()) {
+          ++same->count;
           continue;
         }
-        auto& mark = marks.emplace_back(json{{"kind", kind}, {"count", std::uint64_t{1}}, {"startMs", s.start_us}});
-        if (kind == name_of(mark_kind::queue)) mark["durationMs"] = static_cast<double>(s.duration_us) / 1000;
-        if (!s.note.empty()) mark["note"] = s.note;
+        auto& mark = marks.emplace_back(reports::mark{std::string(kind), 1, shown_time(s.start_us), {}, reports::unless_empty(s.note)});
+        if (kind == name_of(mark_kind::queue)) mark.duration_ms = static_cast<double>(s.duration_us) / 1000;
       }
-    if (!marks.empty()) j["marks"] = std::move(marks);
+    if (!marks.empty()) shown.marks = std::move(marks);
   }
 
   // Returns the asks that left spans but no journal record, from any attempt of this delivery. `recorded` is the span of the attempt that
   // succeeded, if that is known.
-  json unrecorded_asks(const delivery_key& of, const span_id& recorded, bool has_failed = false) {
+  std::vector<shown_step> unrecorded_asks(const delivery_key& of, const span_id& recorded, bool has_failed = false) {
     const auto& all = spans_of(of.sender);
     std::map<span_id, bool> attempts{{recorded, false}};  // whether each attempt has failed, by its span
     for (const auto& s : all)
       if (s.kind == "handle" && of.has(s)) attempts[s.context.span_id] |= has_failed || !s.note.empty();
-    json asks = json::array();
+    std::vector<shown_step> asks;
     for (const auto& s : all) {
       if (s.kind != "ask" || !attempts.contains(s.parent)) continue;
-      auto j = write_unrecorded({s.context, s.where, s.what, s.id}, s, attempts[s.parent]);
-      if (j.contains("marks")) asks.push_back(std::move(j));
+      auto shown = write_unrecorded({s.context, s.where, s.what, s.id}, s, attempts[s.parent]);
+      if (shown.marks) asks.push_back(std::move(shown));
     }
     keep_last(asks);
     return asks;
   }
 
   // Writes a step that left no journal record. `outcome` is the span of the ask, or the span that records the request's rejection.
-  json write_unrecorded(const delivery_key& key, const span& outcome, bool is_dropped) {
+  shown_step write_unrecorded(const delivery_key& key, const span& outcome, bool is_dropped) {
     has_all_marks_ = has_all_marks_ && has_all_marks(key.where, {key.sender.trace_id, outcome.start_us});
     const bool is_rejected = !outcome.note.empty() || outcome.failed;
-    json j{
-        {"aggregate", aggregate_name(key.where, key.id)},
-        {"cause", storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)},
-        {"state", is_rejected ? "rejected" : storage::name_of(is_dropped ? storage::step_state::dropped : storage::step_state::recorded)},
-        {"message", key.what},
-        {"traceId", trace_id_text(key.sender)},
-        {"handledMs", end_of(outcome)}};
+    const auto state =
+        is_rejected ? "rejected" : storage::name_of(is_dropped ? storage::step_state::dropped : storage::step_state::recorded);
+    shown_step shown{
+        .aggregate = aggregate_name(key.where, key.id),
+        .cause = std::string(storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)),
+        .state = std::string(state),
+        .message = std::string(key.what),
+        .trace_id = trace_id_text(key.sender),
+        .handled_ms = shown_time(end_of(outcome))};
     auto queued_us = outcome.start_us;
     for (const auto& s : spans_of(key.sender))
       if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
-    j["queuedMs"] = queued_us;
-    add_marks(j, key.sender, [&](const span& mark) { return key.has(mark); });
-    if (j.contains("marks")) j["steps"] = unrecorded_asks(key, {}, is_rejected || is_dropped);
-    return j;
+    shown.queued_ms = shown_time(queued_us);
+    add_marks(shown, key.sender, [&](const span& mark) { return key.has(mark); });
+    if (shown.marks) shown.steps = unrecorded_asks(key, {}, is_rejected || is_dropped);
+    return shown;
   }
 
-  void add_failed_notifications(json& j, const causal_step& s) {
+  void add_failed_notifications(shown_step& shown, const causal_step& s) {
     const delivery_key key{*s.sender, shared_.system.contexts[s.subject.context].name, {}, s.subject.id};
     const auto has_failed = [&](const span& one) { return one.kind == "notify" && one.failed && key.has(one); };
-    if (const auto failed = std::ranges::count_if(spans_of(key.sender), has_failed); failed > 0) j["failedTries"] = failed;
+    if (const auto failed = std::ranges::count_if(spans_of(key.sender), has_failed); failed > 0) shown.failed_tries = failed;
   }
 
   // Lists the last attempts of a call to an external service. They are taken from the spans that the nodes still have in memory. Only the
   // spans that began while the call was in the outbox count.
-  void add_call(json& j, const storage::stored_message& call, const causal_step& step) {
-    j["key"] = call.call->key;
-    json tries = json::array();
+  void add_call(shown_step& shown, const storage::stored_message& call, const causal_step& step) {
+    shown.key = call.call->key;
+    std::vector<reports::call_try> tries;
     std::size_t failed = 0;
     std::set<span_id> attempts;
     for (const auto& s : spans_of(call.trace)) {
       if ((s.kind != "call" && s.kind != "lookup") || s.parent != call.trace.span_id || s.what != step.message) continue;
       if (s.start_us < step.queued->ms * 1000 - same_moment_us || (step.record && s.start_us > step.record->at.ms * 1000 + same_moment_us))
         continue;
-      json one{{"kind", s.kind}, {"startMs", s.start_us}, {"durationMs", static_cast<double>(s.duration_us) / 1000}, {"failed", s.failed}};
-      if (s.http && s.http->status != 0) one["status"] = s.http->status;
-      if (!s.note.empty()) one["note"] = s.note;
+      reports::call_try one{std::string(s.kind),          shown_time(s.start_us), static_cast<double>(s.duration_us) / 1000, s.failed, {},
+                            reports::unless_empty(s.note)};
+      if (s.http && s.http->status != 0) one.status = s.http->status;
       failed += s.failed ? 1 : 0;
       attempts.insert(s.context.span_id);
       tries.push_back(std::move(one));
     }
     keep_last(tries);
-    add_marks(j, call.trace, [&](const span& mark) { return attempts.contains(mark.parent); });
-    if (failed > 0) j["failedTries"] = failed;
-    if (!tries.empty()) j["tries"] = std::move(tries);
+    add_marks(shown, call.trace, [&](const span& mark) { return attempts.contains(mark.parent); });
+    if (failed > 0) shown.failed_tries = failed;
+    if (!tries.empty()) shown.tries = std::move(tries);
   }
 
   // The offset in the merged event stream of all shards.
   std::uint64_t offset_of(std::uint64_t sequence, shard_id shard) const noexcept { return sequence * shared_.shards + shard; }
 
-  void add_record(json& j, const causal_step& s) const {
+  void add_record(shown_step& shown, const causal_step& s) const {
     const auto& r = *s.record;
-    auto& events = j["events"] = json::array();
-    for (const auto& e : r.events) events.push_back(e.type().name);
-    j["version"] = r.version;
-    j["traceId"] = trace_id_text(r.trace);
-    j["spanId"] = span_id_text(r.trace.span_id);
-    if (r.causation != 0) j["causation"] = offset_of(r.causation, s.shard);
-    if (r.principal.is_known()) {
-      std::string text;
-      append_principal_json(text, r.principal);
-      j["principal"] = json::parse(text);
-    }
-    if (r.dead_lettered) j["deadLetter"] = {{"id", offset_of(r.sequence, s.shard)}, {"attempts", r.dead_lettered->attempts}};
+    auto& events = shown.events.emplace();
+    for (const auto& e : r.events) events.emplace_back(e.type().name);
+    shown.version = r.version;
+    shown.trace_id = trace_id_text(r.trace);
+    shown.span_id = span_id_text(r.trace.span_id);
+    if (r.causation != 0) shown.causation = offset_of(r.causation, s.shard);
+    if (const auto& p = r.principal; p.is_known())
+      shown.by = reports::recorded_principal{std::string(name_of(p.kind())), reports::unless_empty(std::string(p.id())),
+                                             reports::unless_empty(std::string(p.name()))};
+    if (r.dead_lettered) shown.dead_letter = shown_step::letter{offset_of(r.sequence, s.shard), r.dead_lettered->attempts};
   }
 
   std::string subject_of(const causal_step& s) const {
@@ -370,18 +378,15 @@ class tree_writer {
 };
 
 // Converts the times of the steps to milliseconds since the earliest time, and sets the start time and the duration of the tree.
-void make_times_relative(json& tree) {
-  std::int64_t first_us = std::numeric_limits<std::int64_t>::max(), last_us = 0;
-  for_each_time(tree["steps"], [&](const json& at) {
-    first_us = std::min(first_us, at.get<std::int64_t>());
-    last_us = std::max(last_us, at.get<std::int64_t>());
+void make_times_relative(reports::causal_tree& tree) {
+  double first_us = shown_time(last_timestamp_ms * 1000), last_us = 0;
+  for_each_time(tree.steps, [&](double at_us) {
+    first_us = std::min(first_us, at_us);
+    last_us = std::max(last_us, at_us);
   });
-  for_each_time(tree["steps"], [&](json& at) {
-    const auto us = at.get<std::int64_t>() - first_us;
-    at = us % 1000 == 0 ? json(us / 1000) : json(static_cast<double>(us) / 1000);
-  });
-  tree["startedAt"] = to_iso_text({first_us / 1000});
-  tree["durationMs"] = static_cast<double>(last_us - first_us) / 1000;
+  for_each_time(tree.steps, [&](double& at) { at = (at - first_us) / 1000; });
+  tree.started_at = to_iso_text({static_cast<std::int64_t>(first_us) / 1000});
+  tree.duration_ms = (last_us - first_us) / 1000;
 }
 
 class tree_draft final : public causal_tree_draft {
@@ -404,17 +409,15 @@ class tree_draft final : public causal_tree_draft {
     return !std::exchange(has_taken_, true) && want_rejected_traces();
   }
 
-  json write() const override {
+  std::optional<reports::causal_tree> write() const override {
     tree_writer writer(setting_, excerpts_);
-    json roots = json::array();
-    for (const auto& root : forest_.roots) roots.push_back(writer.conversation(root));
-    bool complete = forest_.complete;
-    for (auto& rejected : writer.rejections(wanted_, complete)) {
-      const auto is_later = [&](const json& root) { return root.value("handledMs", json()) > rejected["handledMs"]; };
-      roots.insert(std::find_if(roots.begin(), roots.end(), is_later), std::move(rejected));
+    reports::causal_tree tree{.aggregate = wanted_.context + "/" + std::to_string(wanted_.id), .is_complete = forest_.complete};
+    for (const auto& root : forest_.roots) tree.steps.push_back(writer.conversation(root));
+    for (auto& rejected : writer.rejections(wanted_, tree.is_complete)) {
+      const auto later = std::ranges::find_if(tree.steps, [&](const shown_step& root) { return root.handled_ms > rejected.handled_ms; });
+      tree.steps.insert(later, std::move(rejected));
     }
-    if (roots.empty()) return {};
-    json tree{{"aggregate", wanted_.context + "/" + std::to_string(wanted_.id)}, {"complete", complete}, {"steps", std::move(roots)}};
+    if (tree.steps.empty()) return std::nullopt;
     make_times_relative(tree);
     return tree;
   }
@@ -463,25 +466,18 @@ std::unique_ptr<causal_tree_draft> draft_causal_tree(const services& shared, sto
 }
 
 json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node) {
-  json all = json::array();
+  reports::spans all;
   for (const auto& s : ring.recent(1000, trace_id)) {
-    json j{{"traceId", trace_id_text(s.context)},
-           {"spanId", span_id_text(s.context.span_id)},
-           {"kind", s.kind},
-           {"name", s.what},
-           {"startUs", s.start_us},
-           {"durationUs", s.duration_us},
-           {"failed", s.failed}};
-    if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
-    if (s.link) j["previousTraceId"] = trace_id_text(*s.link);
-    if (!node.empty()) j["node"] = node;
-    if (s.shard) j["shard"] = *s.shard;
-    if (!s.note.empty()) j["note"] = s.note;
-    if (!s.where.empty()) j["aggregate"] = aggregate_name(s.where, s.id);
-    all.push_back(std::move(j));
+    auto& shown = all.listed.emplace_back(reports::span{trace_id_text(s.context), span_id_text(s.context.span_id), std::string(s.kind),
+                                                        std::string(s.what), s.start_us, s.duration_us, s.failed});
+    if (s.parent != span_id{}) shown.parent_span_id = span_id_text(s.parent);
+    if (s.link) shown.previous_trace_id = trace_id_text(*s.link);
+    if (!s.where.empty()) shown.aggregate = aggregate_name(s.where, s.id);
+    shown.note = reports::unless_empty(s.note);
+    shown.node = reports::unless_empty(node);
+    shown.shard = s.shard;
   }
-  if (all.empty() && !trace_id.empty()) return {};
-  return {{"spans", all}};
+  return all.listed.empty() && !trace_id.empty() ? json() : reports::write(all);
 }
 
 }  // namespace crema::actors

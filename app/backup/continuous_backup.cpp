@@ -156,10 +156,10 @@ void continuous_backup::add_health(health_report& to) const {
   const auto covered = scheduler_.covered();
   const auto all = jobs(covered.age_ms);
   for (const auto& d : all) to.add_job(d, parts_.time.wall());
-  auto& component = to.details["backup"] = nlohmann::json::object();
-  if (const auto age = all.front().age) component["ageMs"] = age->count();
-  component["shards"] = covered.shards;
-  if (scheduler_.is_append_only()) component["appendOnly"] = true;
+  reports::backup_health shown{.shards = {covered.shards.begin(), covered.shards.end()}};
+  if (const auto age = all.front().age) shown.age_ms = age->count();
+  if (scheduler_.is_append_only()) shown.is_append_only = true;
+  to.set(shown);
   if (const auto first = scheduler_.incomplete_erasure())
     to.conditions.push_back({condition_type::erasure_incomplete,
                              {},

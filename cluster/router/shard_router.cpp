@@ -14,11 +14,11 @@
 #include "cluster/facade/reopening_state.hpp"
 #include "cluster/facade/view_awaiter.hpp"
 #include "cluster/facade/watermark_advancer.hpp"
-#include "cluster/host/context/cluster_status.hpp"
 #include "cluster/router/added_page.hpp"
 #include "cluster/router/merged_events.hpp"
 #include "cluster/router/merged_groups.hpp"
 #include "cluster/router/merged_page.hpp"
+#include "cluster/router/merged_status.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -82,70 +82,7 @@ bool is_found(const value& row, const finder_declaration& finder, const std::vec
   });
 }
 
-// A node's overall role is its highest role in any shard.
-int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
-
-bool is_leaderless(const nlohmann::json& shard) { return shard.at("leader") == nlohmann::json(""); }
-
-// A shard that recovers serves nothing until all other shards have answered, which a shard without a leader cannot do.
-bool waits_for_leaderless(const std::vector<nlohmann::json>& shards, shard_id shard) {
-  return std::ranges::any_of(shards, is_leaderless) &&
-         std::ranges::any_of(shards[shard].at("nodes"), [](const auto& node) { return node.contains("unconfirmed"); });
-}
-
-// Lists the problems of all shards, beginning with the shards that have no leader. Duplicates are removed: every shard reports the same
-// problem of a node, and every shard of a microservice reports the same outage.
-std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
-  std::vector<std::string> all;
-  const auto add = [&](const nlohmann::json& problem) {
-    if (std::ranges::count(all, problem.get<std::string>()) == 0) all.push_back(problem);
-  };
-  for (const auto& shard : shards)
-    if (is_leaderless(shard)) add(shard.at("problems").at(0));
-  for (const auto& shard : shards)
-    for (const auto& problem : shard.at("problems")) add(problem);
-  return all;
-}
-
-// Merges what the shards report about each node. The reports of shards that have a leader take precedence, because this node's information
-// about a shard without a leader may be missing or stale.
-nlohmann::json nodes_of_shards(const std::vector<nlohmann::json>& shards) {
-  std::map<std::string, nlohmann::json> by_name;
-  for (const bool has_leader : {true, false})
-    for (const auto& shard : shards)
-      for (const auto& node : shard.at("nodes"))
-        if (is_leaderless(shard) != has_leader) by_name.try_emplace(node.at("node"), node).first->second.insert(node.begin(), node.end());
-  auto all = nlohmann::json::array();
-  for (auto& [name, node] : by_name) all.push_back(std::move(node));
-  return all;
-}
-
 }  // namespace
-
-nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards) {
-  auto all = shards.front();
-  if (std::ranges::any_of(shards, [](const auto& s) { return s.at("leader") == ""; })) all.update({{"status", "DOWN"}, {"leader", ""}});
-  all["problems"] = problems_of_shards(shards);
-  all["nodes"] = nodes_of_shards(shards);
-  for (auto& node : all["nodes"]) {
-    auto leads = nlohmann::json::array();
-    auto replicas = nlohmann::json::array();
-    for (std::size_t shard = 0; shard < shards.size(); ++shard) {
-      if (shards[shard].at("leader") == node.at("node")) leads.push_back(shard);
-      for (const auto& same : shards[shard].at("nodes")) {
-        if (same.at("node") != node.at("node")) continue;
-        if (rank_of_role(same.at("role")) > 0) replicas.push_back(shard);
-        if (rank_of_role(same.at("role")) > rank_of_role(node.at("role"))) node["role"] = same.at("role");
-        if (same.contains("behind")) node["behind"] = std::max(same.value("behind", 0U), node.value("behind", 0U));
-      }
-    }
-    if (auto stop = show_stop(shards, node.at("node")); !stop.is_null()) node["stop"] = std::move(stop);
-    node["replicas"] = std::move(replicas);
-    node["leads"] = std::move(leads);
-  }
-  all["shards"] = shards;
-  return all;
-}
 
 rejection shard_router::with_missing_shards(shard_mask missing, rejection why) const {
   why.detail = describe_unavailable(system(), missing, count()) + " " + why.detail;
@@ -597,28 +534,17 @@ health_report shard_router::health() const {
 }
 
 nlohmann::json shard_router::cluster_status() const {
-  std::vector<nlohmann::json> of_each;
-  for (auto* const s : shards_) of_each.push_back(s->cluster_status());
-  if (of_each.front().is_null()) return nullptr;  // the node runs standalone
-  auto all = merge_cluster_status(of_each);
-  for (const auto& contexts : system().microservices) {
-    const auto& first = system().contexts[contexts.front()];
-    const auto own = first.microservice.shards(count());
-    nlohmann::json shown{{"name", first.name}, {"status", "UP"}, {"nodes", nlohmann::json::array()}};
-    for (const auto context : contexts) shown["contexts"].push_back(system().contexts[context].name);
-    for (auto shard = own.first; shard < own.end(); ++shard) {
-      shown["shards"].push_back(shard);
-      if (shown["status"] == "UP" && waits_for_leaderless(of_each, shard)) shown["status"] = "WAITING";
-      if (is_down(shard) || is_leaderless(of_each[shard])) all["status"] = shown["status"] = "DOWN";
-    }
-    for (auto& node : all["nodes"])
-      if (node.value("microservice", "") == first.stored_name) {
-        shown["nodes"].push_back(node.at("node"));
-        node["microservice"] = first.name;
-      }
-    all["microservices"].push_back(std::move(shown));
+  std::vector<reports::cluster_shard> of_each;
+  shard_mask down;
+  for (shard_id shard = 0; shard < count(); ++shard) {
+    const auto status = shards_[shard]->cluster_status();
+    if (status.is_null()) return nullptr;  // the node runs standalone
+    of_each.push_back(reports::read<reports::cluster_shard>(status));
+    down[shard] = is_down(shard);
   }
-  return all;
+  auto all = merge_cluster_status(of_each);
+  add_microservices(all, system(), down);
+  return reports::write(all);
 }
 
 // Backs up all shards after a linearizable read of each. The shards' copies therefore include all records that were acknowledged before the

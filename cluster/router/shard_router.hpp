@@ -146,8 +146,4 @@ class shard_router final : public system_facade {
   actors::random_source random_;
 };
 
-/// Merges the shards' status reports into one report for `/actuator/cluster`, which also includes the original reports as `shards`. In each
-/// node's entry, `leads` lists the shards that the node leads, and `behind` is the node's largest lag in any shard.
-nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards);
-
 }  // namespace crema::cluster

@@ -77,20 +77,6 @@ std::vector<std::string> validate_grants(const system_declaration& system, const
   return mistakes;
 }
 
-nlohmann::json permissions_of(const system_declaration& system) {
-  using nlohmann::json;
-  json all = json::object();
-  for_each_resource(system, [&](const resource_declaration& r) {
-    auto& grants = all[r.collection] = json::array();
-    for (const auto& g : r.grants) {
-      json grant{{"role", g.role}, {"may", g.allowed_operations}};
-      if (g.own) grant["own"] = r.row->fields[*g.own].name;
-      grants.push_back(std::move(grant));
-    }
-  });
-  return all;
-}
-
 void set_permissions(system_declaration& system, const std::string& text) {
   auto wanted = parse_edited_json(text);
   if (!wanted.is_object()) throw std::invalid_argument("the permissions are not a JSON object with one member for each collection");

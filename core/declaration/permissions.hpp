@@ -2,7 +2,6 @@
 #pragma once
 
 #include <crema/declaration.hpp>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -11,10 +10,8 @@ namespace crema {
 /// Returns an error message for each grant that names an unknown field or operation, can never apply, or is bypassed by another grant.
 std::vector<std::string> validate_grants(const system_declaration& system, const resource_declaration& r);
 
-/// Lists each collection with its grants, such as {"orders": [{"role": "customer", "own": "customerId", "may": ["read", "create"]}]}.
-nlohmann::json permissions_of(const system_declaration& system);
-/// Parses grants in the format of permissions_of() (permissions.md), and replaces the grants of the collections that the text names. Other
-/// collections keep their grants. Throws std::invalid_argument, whose message names the collection and the error.
+/// Parses grants in the format of reports::permissions_of() (permissions.md), and replaces the grants of the collections that the text
+/// names. Other collections keep their grants. Throws std::invalid_argument, whose message names the collection and the error.
 void set_permissions(system_declaration& system, const std::string& text);
 
 }  // namespace crema

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/base/process/process.hpp"
+#include "core/reports/consumer_group.hpp"
 
 namespace crema::feed {
 
@@ -82,30 +83,29 @@ result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
   return made;
 }
 
-json report_partition(event_feed& f, const consumer_group& g, const topic& t, std::uint32_t p) {
-  json one{{"topic", t.name}, {"partition", p}, {"end", f.end_of(t, p)}, {"lag", f.events_from(t, p, g.next_of(t, p))}};
-  if (const auto* const at = g.committed(t, p)) one["committed"] = at->offset;
-  if (const auto l = g.partition_claims.find({t.key, p}); l != g.partition_claims.end()) one["member"] = l->second.reader;
+reports::consumer_group::partition report_partition(event_feed& f, const consumer_group& g, const topic& t, std::uint32_t p) {
+  reports::consumer_group::partition one{t.name, p, f.end_of(t, p), f.events_from(t, p, g.next_of(t, p))};
+  if (const auto* const at = g.committed(t, p)) one.committed = at->offset;
+  if (const auto l = g.partition_claims.find({t.key, p}); l != g.partition_claims.end()) one.reader = l->second.reader;
   for (const auto* const m : g.members.members())
     for (const auto& [name, partition] : m->assigned.partitions)
-      if (partition == p && name == t.name) one["member"] = m->id;
+      if (partition == p && name == t.name) one.reader = m->id;
   return one;
 }
 
-json report_members(const consumer_group& g) {
-  auto all = json::array();
-  for (const auto* const m : g.members.members())
-    all.push_back({{"id", m->id}, {"protocol", "kafka"}, {"client", m->client}, {"host", m->host}});
+auto report_members(const consumer_group& g) {
+  std::vector<reports::consumer_group::member> all;
+  for (const auto* const m : g.members.members()) all.push_back({m->id, "kafka", m->client, m->host});
   std::set<std::string> readers;
   for (const auto& [key, l] : g.partition_claims)
-    if (readers.insert(l.reader).second) all.push_back({{"id", l.reader}, {"protocol", "http"}});
+    if (readers.insert(l.reader).second) all.push_back({l.reader, "http"});
   return all;
 }
 
 json report_all(event_feed& f, std::size_t system) {
   auto all = json::array();
   for (const auto& [name, g] : f.groups().all()) {
-    auto partitions = json::array();
+    std::vector<reports::consumer_group::partition> partitions;
     std::uint64_t lag = 0;
     bool reads_others = false;
     for (const auto& t : f.topics().all()) {
@@ -117,12 +117,8 @@ json report_all(event_feed& f, std::size_t system) {
     }
     if (g.is_unused() || (partitions.empty() && reads_others)) continue;
     const auto state = g.partition_claims.empty() ? g.members.state() : group_state::stable;
-    all.push_back({{"name", name},
-                   {"state", name_of(state)},
-                   {"generation", g.members.generation()},
-                   {"lag", lag},
-                   {"members", report_members(g)},
-                   {"partitions", std::move(partitions)}});
+    all.push_back(reports::write(
+        reports::consumer_group{name, std::string(name_of(state)), g.members.generation(), lag, report_members(g), std::move(partitions)}));
   }
   return all;
 }

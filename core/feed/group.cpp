@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "core/encoding/codec.hpp"
+#include "core/reports/consumer_group.hpp"
 
 namespace crema::feed {
 
@@ -62,7 +63,7 @@ bool group_memory::replace(std::size_t old_bytes, std::size_t new_bytes) noexcep
 }
 
 std::string_view name_of(group_state s) noexcept {
-  constexpr std::string_view names[] = {"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"};
+  const auto& names = reports::consumer_group::states;
   return names[static_cast<std::size_t>(s)];
 }
 

@@ -9,6 +9,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
+#include "core/reports/shown_conditions.hpp"
 
 namespace crema {
 
@@ -203,14 +204,34 @@ std::vector<condition> without_symptoms(std::vector<condition> all) {
   return all;
 }
 
+std::span<const std::string_view> reports::condition_names() {
+  static const auto all = [] {
+    std::vector<std::string_view> names;
+    for (const auto& kind : condition_kinds()) names.push_back(kind.name);
+    return names;
+  }();
+  return all;
+}
+
+reports::shown_condition reports::report_of(const condition& c) {
+  shown_condition shown{std::string(c.kind().name),
+                        c.subject,
+                        std::string(name_of(c.severity)),
+                        c.summary(),
+                        c.detail,
+                        with_subject(with_program_name(c.kind().remedy), c.subject)};
+  if (c.since) shown.since = to_iso_text(*c.since);
+  shown_condition::work waiting;
+  if (c.waiting.messages > 0) waiting.messages = c.waiting.messages;
+  if (!c.waiting.views.empty()) waiting.views = c.waiting.views;
+  if (!c.waiting.invariants.empty()) waiting.invariants = c.waiting.invariants;
+  if (waiting.messages || waiting.views || waiting.invariants) shown.waiting = std::move(waiting);
+  if (!c.nodes.empty()) shown.nodes = c.nodes;
+  return shown;
+}
+
 json show_condition(const condition& c, bool with_causes) {
-  json shown{{"type", c.kind().name},  {"subject", c.subject}, {"severity", name_of(c.severity)},
-             {"summary", c.summary()}, {"detail", c.detail},   {"remedy", with_subject(with_program_name(c.kind().remedy), c.subject)}};
-  if (c.since) shown["since"] = to_iso_text(*c.since);
-  if (c.waiting.messages > 0) shown["waiting"]["messages"] = c.waiting.messages;
-  if (!c.waiting.views.empty()) shown["waiting"]["views"] = c.waiting.views;
-  if (!c.waiting.invariants.empty()) shown["waiting"]["invariants"] = c.waiting.invariants;
-  if (!c.nodes.empty()) shown["nodes"] = c.nodes;
+  auto shown = reports::write(reports::report_of(c));
   if (!with_causes) return shown;
   if (c.since) shown["sinceMs"] = c.since->ms;
   for (const auto& [type, subject] : c.causes) shown["causes"].push_back({{"type", condition{type}.kind().name}, {"subject", subject}});

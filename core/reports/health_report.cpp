@@ -11,12 +11,13 @@ using nlohmann::json;
 
 namespace {
 
-json json_of(const telemetry::background_job& d, timestamp now) {
-  json j{{"status", d.is_overdue() ? "DEGRADED" : "UP"}};
-  if (d.age) j["succeededUntil"] = to_iso_text({now.ms - d.age->count()});
-  if (d.time_left) j["dueAt"] = to_iso_text({now.ms + d.time_left->count()});
-  if (!d.last_error.empty()) j["lastError"] = d.last_error;
-  return j;
+using shown_job = reports::jobs_health::job;
+
+shown_job report_of_job(const telemetry::background_job& d, timestamp now) {
+  shown_job shown{.status = d.is_overdue() ? "DEGRADED" : "UP", .last_error = reports::unless_empty(d.last_error)};
+  if (d.age) shown.succeeded_until = to_iso_text({now.ms - d.age->count()});
+  if (d.time_left) shown.due_at = to_iso_text({now.ms + d.time_left->count()});
+  return shown;
 }
 
 condition condition_of(const telemetry::background_job& d, timestamp now) {
@@ -32,21 +33,21 @@ std::string sentences_of(const condition& c) { return c.summary() + (c.detail.em
 
 // Whether the report `a` of a background job is more urgent than `b`. The status is compared before the deadlines, because the two reports
 // may come from different clocks. The deadlines are ISO 8601 texts, which sort in time order.
-bool is_more_urgent(const json& a, const json& b) {
-  if (a.at("status") != b.at("status")) return b.at("status") == "UP";
-  if (a.at("status") == "UP" && a.contains("lastError") != b.contains("lastError")) return a.contains("lastError");
-  return a.contains("dueAt") && (!b.contains("dueAt") || a.at("dueAt") < b.at("dueAt"));
+bool is_more_urgent(const shown_job& a, const shown_job& b) {
+  if (a.status != b.status) return b.status == "UP";
+  if (a.status == "UP" && a.last_error.has_value() != b.last_error.has_value()) return a.last_error.has_value();
+  return a.due_at && (!b.due_at || a.due_at < b.due_at);
 }
 
-void put_job(json& details, const std::string& name, const json& job) {
-  auto& shown = details["backgroundJobs"]["details"][name];
-  if (shown.is_null() || is_more_urgent(job, shown)) shown = job;
+void put_job(json& details, const std::string& name, const shown_job& job) {
+  auto& shown = details[reports::jobs_health::component]["details"][name];
+  if (shown.is_null() || is_more_urgent(job, reports::read<shown_job>(shown))) shown = reports::write(job);
 }
 
 }  // namespace
 
 void health_report::add_job(const telemetry::background_job& d, timestamp now, std::vector<condition_key> causes, waiting_work waiting) {
-  put_job(details, d.name, json_of(d, now));
+  put_job(details, d.name, report_of_job(d, now));
   if (!d.is_overdue()) return;
   auto& added = conditions.emplace_back(condition_of(d, now));
   added.causes = std::move(causes);
@@ -56,8 +57,8 @@ void health_report::add_job(const telemetry::background_job& d, timestamp now, s
 void health_report::add_shard(std::size_t number, health_report of_shard) {
   std::ranges::move(of_shard.conditions, std::back_inserter(conditions));
   for (const auto& [name, component] : of_shard.details.items()) {
-    if (name == "backgroundJobs") {
-      for (const auto& job : component.at("details").items()) put_job(details, job.key(), job.value());
+    if (name == reports::jobs_health::component) {
+      for (const auto& [of, job] : reports::read<reports::jobs_health>(component).details) put_job(details, of, job);
     } else if (component.empty()) {
       details.emplace(name, component);
     } else {

@@ -9,12 +9,25 @@
 #include <crema/time.hpp>
 #include "core/base/telemetry/background_job.hpp"
 #include "core/reports/condition.hpp"
+#include "core/reports/health_components.hpp"
 
 namespace crema {
 
 struct health_report {
   nlohmann::json details = nlohmann::json::object();  ///< by component, without a status
   std::vector<condition> conditions{};                ///< several conditions may have the same type and subject
+
+  /// Sets or changes the details of one of reports::health_components.
+  template <class Component>
+  void set(const Component& component) {
+    details[Component::component] = reports::write(component);
+  }
+  template <class Component>
+  void change(const auto& how) {
+    auto component = reports::read<Component>(details.value(Component::component, nlohmann::json::object()));
+    how(component);
+    set(component);
+  }
 
   /// Adds a background job to the component `backgroundJobs`. If the job is overdue, also adds a health condition (a problem) with the
   /// given possible `causes` and blocked work (`waiting`). If two jobs have the same name, the more urgent job is shown.

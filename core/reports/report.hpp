@@ -38,6 +38,8 @@ template <class T>
 json write(const T& from) {
   if constexpr (is_plain<T>) {
     return json(from);
+  } else if constexpr (is_a<T, std::optional>) {
+    return from ? reports::write(*from) : json();
   } else if constexpr (is_list<T>) {
     auto to = json::array();
     for (const auto& item : from) to.push_back(reports::write(item));
@@ -148,7 +150,7 @@ struct annotated {
   Rule rule;
   std::string_view description = {};
   std::span<const std::string_view> values = {};
-  std::string_view keywords = {};  ///< an object of JSON Schema
+  std::string_view keywords = {};  ///< a JSON merge patch of the schema
 
   void operator()(auto& into, const auto& other) const { rule(into, other); }
 };

@@ -56,7 +56,8 @@ void quota_report::add_health(health_report& to, std::int64_t now_ms) const {
   const lock_guard lock(mutex_);
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (now_ms >= entries_[i].shown_until_ms) continue;
-    to.details["quotas"]["details"][names[i]] = entries_[i].address;
+    const auto& address = entries_[i].address;
+    to.change<reports::quotas_health>([&](auto& shown) { shown.details[std::string(names[i])] = address; });
     const bool is_proxy = i + 1 == names.size();
     to.conditions.push_back({is_proxy ? condition_type::untrusted_proxy : condition_type::quota_exceeded, is_proxy ? "" : names[i],
                              "The most recent request of this kind came from the address " + entries_[i].address + "."});

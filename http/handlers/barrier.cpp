@@ -13,6 +13,7 @@
 #include "core/operations/operations.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/partial_change.hpp"
+#include "http/resources/node_reports.hpp"
 
 namespace crema::http {
 
@@ -21,15 +22,14 @@ namespace {
 using nlohmann::json;
 
 response barrier_response(const pending_effects& pending, bool has_timed_out, const request& r) {
-  if (pending.empty()) return json_document({{"status", "complete"}});
+  if (pending.empty()) return json_document(reports::write(reports::passed_barrier{"complete"}));
   auto listed = json::array();
   std::string detail = has_timed_out ? "These effects were not complete within timeoutMs:" : "These effects cannot complete:";
   for (const auto& e : pending) {
     const auto subject = e.kind == "shard" ? e.name : e.name.empty() ? e.kind : e.kind + " " + in_quotes(e.name);
     detail += (listed.empty() ? " " : ", ") + subject + " (" + e.state + ")";
-    auto& entry = listed.emplace_back(json{{"kind", e.kind}, {"state", e.state}, {"blocked", e.is_blocked}});
-    if (!e.name.empty()) entry["name"] = e.name;
-    if (!e.error.empty()) entry["lastError"] = e.error;
+    listed.push_back(reports::write(
+        reports::pending_effect{e.kind, e.state, e.is_blocked, reports::unless_empty(e.name), reports::unless_empty(e.error)}));
   }
   return render(problem{.code = problem_code::effects_pending, .detail = detail + ".", .members = "\"pending\":" + dump_json(listed)}, r);
 }

@@ -56,10 +56,13 @@ bool shows_principals(const call& c) {
   return c.r.from_node ? c.target.parameter("principals") != nullptr : may_see_principals(c.requester.get());
 }
 
-void remove_principals(json& step) {
-  step.erase("principal");
-  if (const auto below = step.find("steps"); below != step.end())
-    for (auto& next : *below) remove_principals(next);
+using shown_steps = std::vector<reports::causal_step>;
+
+void remove_principals(shown_steps& steps) {
+  for (auto& step : steps) {
+    step.by.reset();
+    remove_principals(step.steps);
+  }
 }
 
 // Returns the bounded contexts whose steps are hidden from the client in the trace of a row, as ",order,payment,".
@@ -79,20 +82,20 @@ std::string contexts_to_hide(const site& s, const call& c, const resource_entry&
 
 // Removes from a trace the steps that the client may not see. The visible steps below a hidden step take its place. A call to an external
 // service, or a notification to a person, is hidden if the step that sent it is hidden.
-json visible_steps(json& steps, const std::string& to_hide, std::set<std::string>& hidden, bool is_sender_hidden = false) {
-  json visible = json::array();
+shown_steps visible_steps(shown_steps steps, const std::string& to_hide, std::set<std::string>& hidden, bool is_sender_hidden = false) {
+  shown_steps visible;
   for (auto& step : steps) {
-    const auto aggregate = step.at("aggregate").get<std::string>(), context = aggregate.substr(0, aggregate.find('/'));
+    const auto context = step.aggregate.substr(0, step.aggregate.find('/'));
     const bool is_unreadable = to_hide.find("," + context + ",") != std::string::npos;
-    const bool hides = is_unreadable || (is_sender_hidden && (step.contains("key") || step.at("cause") == "notification"));
+    const bool hides = is_unreadable || (is_sender_hidden && (step.key || step.cause == "notification"));
     if (is_unreadable) hidden.insert(context);
-    step["steps"] = visible_steps(step["steps"], to_hide, hidden, hides);
+    step.steps = visible_steps(std::move(step.steps), to_hide, hidden, hides);
     if (!hides) {
       visible.push_back(std::move(step));
       continue;
     }
-    for (auto& below : step["steps"]) {
-      if (step.contains("marksComplete")) below["marksComplete"] = step["marksComplete"];
+    for (auto& below : step.steps) {
+      if (step.has_all_marks) below.has_all_marks = step.has_all_marks;
       visible.push_back(std::move(below));
     }
   }
@@ -101,12 +104,12 @@ json visible_steps(json& steps, const std::string& to_hide, std::set<std::string
 
 make_response show_tree(const causal_tree_draft& draft, const std::string& to_hide, bool with_principals) try {
   auto tree = draft.write();
-  if (tree.is_null()) return [](const request& r) { return render(no_such_resource(), r); };
-  if (!with_principals) remove_principals(tree);
+  if (!tree) return [](const request& r) { return render(no_such_resource(), r); };
+  if (!with_principals) remove_principals(tree->steps);
   std::set<std::string> hidden;
-  tree["steps"] = visible_steps(tree["steps"], to_hide, hidden);
-  if (!hidden.empty()) tree["hiddenContexts"] = hidden;
-  return [made = json_document(tree)](const request&) { return made; };
+  tree->steps = visible_steps(std::move(tree->steps), to_hide, hidden);
+  if (!hidden.empty()) tree->hidden_contexts = std::move(hidden);
+  return [made = json_document(reports::write(*tree))](const request&) { return made; };
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "cannot build the trace of a resource, so the request for it fails with status 500",
                  {{"what", e.what()}});

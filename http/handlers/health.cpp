@@ -8,11 +8,12 @@
 
 #include "core/base/process/watchdog.hpp"
 #include "core/base/tls/certificate_expiries.hpp"
-#include "core/reports/active_actors.hpp"
 #include "core/reports/health_report.hpp"
+#include "core/reports/shown_conditions.hpp"
 #include "http/access/quota_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/machine_time.hpp"
+#include "http/resources/node_reports.hpp"
 
 namespace crema::http {
 
@@ -26,15 +27,13 @@ using telemetry::time_series;
 void add_threads_health(health_report& to) {
   const auto steps = process::watchdog::stuck_steps();
   if (steps.empty()) return;
-  auto stuck = json::array();
-  for (const auto& step : steps) stuck.push_back(reports::write(reports::stuck_step::of(step)));
   for (const auto& step : steps)
     to.conditions.push_back(
         step.is_abandoned ? condition{condition_type::threads_lost, {}, step.name() + " did not return."}
                           : condition{condition_type::step_stuck, step.context, step.name() + " is still running, and blocks a thread."});
-  to.details["threads"] = {{"lost", std::ranges::count(steps, true, &process::stuck_step::is_abandoned)},
-                           {"lostMax", process::watchdog::lost_threads_max},
-                           {"stuck", stuck}};
+  reports::threads_health shown{std::ranges::count(steps, true, &process::stuck_step::is_abandoned), process::watchdog::lost_threads_max};
+  for (const auto& step : steps) shown.stuck.push_back(reports::stuck_step::of(step));
+  to.set(shown);
 }
 
 health_report health_of_process(const site& s, timestamp now, std::int64_t ticks_ms) {
@@ -45,7 +44,7 @@ health_report health_of_process(const site& s, timestamp now, std::int64_t ticks
   if (s.settings.expiries)
     for (auto& warning : s.settings.expiries->warnings(now.ms))
       report.conditions.push_back({condition_type::certificate_expiring, {}, std::move(warning)});
-  if (s.settings.insecure) report.details["security"] = {{"insecure", true}};
+  if (s.settings.insecure) report.set(reports::security_health{true});
   if (!s.facade.live()) report.conditions.push_back({condition_type::node_not_live});
   if (!s.ready())
     report.conditions.push_back({.type = condition_type::node_not_ready,
@@ -108,7 +107,7 @@ std::string start_command_of(const site& s, const request& r, const std::string&
 
 response show_conditions(const site& s, const std::map<std::string, json>& reports, const request& r) {
   const auto silent = unresponsive_nodes(s, reports);
-  json document{{"status", "UP"}, {"conditions", json::array()}};
+  reports::conditions all{"UP"};
   for (auto& c : conditions_of_system(reports, silent, r.now)) {
     std::string command;
     for (const auto& [node, microservice] : silent) {
@@ -117,30 +116,28 @@ response show_conditions(const site& s, const std::map<std::string, json>& repor
       if (command.empty() && (is_of_it || (c.type == condition_type::node_down && c.subject == node)))
         command = start_command_of(s, r, node);
     }
-    auto& shown = document["conditions"].emplace_back(show_condition(c));
-    if (!command.empty()) shown["command"] = command;
-    if (c.severity != condition_severity::info) document["status"] = "DEGRADED";
+    all.listed.emplace_back(reports::report_of(c)).command = reports::unless_empty(command);
+    if (c.severity != condition_severity::info) all.status = "DEGRADED";
   }
-  return json_document(document);
+  return json_document(reports::write(all));
 }
 
 // Converts the time series of recent metrics to JSON. Unknown values become null, since JSON has no NaN.
-json show_time_series(const time_series::window& h) {
+reports::history show_time_series(const time_series::window& h) {
   constexpr double kept_digits = 1000;
-  json series = json::object();
-  for (std::size_t i = 0; i < time_series::names.size(); ++i) {
-    auto& values = series[std::string(time_series::names[i])] = json::array();
-    for (const auto& p : h.points) values.push_back(std::isnan(p[i]) ? json() : json(std::round(p[i] * kept_digits) / kept_digits));
-  }
-  return {{"stepSeconds", time_series::step.count()}, {"to", to_iso_text(timestamp{h.to_ms})}, {"series", series}};
+  reports::history shown{time_series::step.count(), to_iso_text(timestamp{h.to_ms})};
+  for (std::size_t i = 0; i < time_series::names.size(); ++i)
+    for (const auto& p : h.points)
+      shown.series.values[i].push_back(std::isnan(p[i]) ? json() : json(std::round(p[i] * kept_digits) / kept_digits));
+  return shown;
 }
 
 // Parses the time series that another node has built with show_time_series(). A series may be missing, because that node may run another
 // version. The newest point is taken to be at `to_ms`, so that the series of all nodes line up.
-time_series::window read_time_series(const json& shown, std::int64_t to_ms) {
+time_series::window read_time_series(const reports::history& shown, std::int64_t to_ms) {
   time_series::window h{to_ms, {}};
   for (std::size_t i = 0; i < time_series::names.size(); ++i) {
-    const auto values = shown.at("series").value(std::string(time_series::names[i]), json::array());
+    const auto& values = shown.series.values[i];
     h.points.resize(std::max(h.points.size(), values.size()), time_series::unknown_point());
     for (std::size_t at = 0; at < values.size(); ++at)
       if (values[at].is_number()) h.points[at][i] = values[at].get<double>();
@@ -190,7 +187,7 @@ std::string health_status(const site& s, const request& r) { return overall_stat
 action handle_health(const site& s, const call_ptr& c) {
   const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
   const bool up = (readiness || s.facade.live()) && (liveness || s.ready());
-  json document{{"status", up ? "UP" : "DOWN"}};
+  auto document = reports::write(reports::probe{up ? "UP" : "DOWN"});
   if (!liveness && !readiness) {
     auto components = health_of_process(s, c->r.now, c->r.ticks_ms).components();
     // A client that is not an operator sees only the status of each component.
@@ -229,19 +226,19 @@ action handle_time_series(const site& s, const call_ptr& c) {
   if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
   const auto only = named == nullptr ? std::string() : *named;
   const auto own = [&s, only, n = *last] {
-    return only.empty() || only == s.settings.node ? show_time_series(s.recent_metrics->last(n)) : json();
+    return only.empty() || only == s.settings.node ? reports::write(show_time_series(s.recent_metrics->last(n))) : json();
   };
   return gather_from_nodes(s, c->r, own, [&s, only](const std::map<std::string, json>& reports, const request& r) {
     if (!only.empty() && !reports.contains(only)) return without_report_of(s, only, "time series", reports, r);
     time_series::window all{s.recent_metrics->last(1).to_ms, {}};
-    auto nodes = json::array();
+    std::vector<std::string> nodes;
     for (const auto& [node, report] : reports) {
-      if (!report.is_null()) all.add(read_time_series(report, all.to_ms));
+      if (!report.is_null()) all.add(read_time_series(reports::read<reports::history>(report), all.to_ms));
       nodes.push_back(node);
     }
     auto document = show_time_series(all);
-    if (s.facade.others() != nullptr) document["nodes"] = std::move(nodes);
-    return json_document(document);
+    if (s.facade.others() != nullptr) document.nodes = std::move(nodes);
+    return json_document(reports::write(document));
   });
 }
 

@@ -13,6 +13,7 @@
 #include "core/import/line_order.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/operation_paths.hpp"
+#include "http/resources/node_reports.hpp"
 
 namespace crema::http {
 
@@ -195,9 +196,9 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   }
 
   void respond() const {
-    nlohmann::json outcome{{"imported", imported_}, {"skipped", skipped_}};
-    if (stop_) outcome["stopped"] = {{"line", stop_->line}, {"detail", reason_of(stop_->why)}, {"retryable", is_temporary(stop_->why)}};
-    done_([outcome = std::move(outcome)](const request&) { return json_document(outcome); });
+    reports::import_outcome outcome{imported_, skipped_};
+    if (stop_) outcome.stopped = reports::import_outcome::stop{stop_->line, reason_of(stop_->why), is_temporary(stop_->why)};
+    done_([outcome = std::move(outcome)](const request&) { return json_document(reports::write(outcome)); });
   }
 
   const site& site_;

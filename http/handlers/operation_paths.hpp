@@ -22,6 +22,10 @@ constexpr response_type response_of() {
   return made;
 }
 
+/// For the row of a report that is no operation of a shard, and so is not merged by its type.
+template <class Report>
+inline constexpr response_type report_of_node{openapi::schema_of_report<Report>};
+
 /// The handler of a report that has no parameters, and takes no time.
 template <class Operation>
 action show_report(const site& s, const call_ptr& /*c*/) {

@@ -6,8 +6,13 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/declaration.hpp>
-#include "core/declaration/permissions.hpp"
 #include "core/encoding/json.hpp"
+#include "core/reports/cluster.hpp"
+#include "core/reports/consumer_group.hpp"
+#include "core/reports/permissions.hpp"
+#include "core/reports/setting.hpp"
+#include "core/reports/shown_conditions.hpp"
+#include "core/reports/traces.hpp"
 #include "core/values/time_zone_rules.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/operation_paths.hpp"
@@ -15,6 +20,7 @@
 #include "http/message/forwarded.hpp"
 #include "http/message/representation.hpp"
 #include "http/openapi/openapi.hpp"
+#include "http/resources/node_reports.hpp"
 #include "http/resources/rows.hpp"
 
 namespace crema::http {
@@ -57,21 +63,16 @@ action handle_page(const site& s, const call_ptr& c) { return s.files.answer(c->
 
 action handle_info(const site& s, const call_ptr&) {
   const auto& system = s.facade.system();
-  json contexts = json::array(), unused = json::array();
-  // Maps each bounded context to its collection, so that a client can turn a name such as order/11 into a URL.
-  json collections = json::object();
+  reports::info info{"crema", CREMA_VERSION, system.name, last_time_zone_rules().version};
   for (const auto& context : system.contexts) {
-    contexts.push_back(context.name);
-    if (!context.is_used(s.webhooks.settings())) unused.push_back(context.name);
-    if (context.resource) collections[context.name] = context.resource->collection;
+    info.contexts.push_back(context.name);
+    if (!context.is_used(s.webhooks.settings())) info.unused.push_back(context.name);
+    if (context.resource) info.collections[context.name] = context.resource->collection;
   }
-  json info{{"name", "crema"},           {"version", CREMA_VERSION}, {"timeZoneRules", last_time_zone_rules().version},
-            {"system", system.name},     {"contexts", contexts},     {"unused", unused},
-            {"collections", collections}};
   // This report reads no data, so it cannot name a zone that an aggregate sets.
   if (std::ranges::none_of(system.contexts, [](const auto& c) { return c.time_zone_field.has_value(); }))
-    info["timeZone"] = s.settings.time_zone;
-  return json_document(info);
+    info.time_zone = s.settings.time_zone;
+  return json_document(reports::write(info));
 }
 
 action handle_metrics(const site& s, const call_ptr& c) {
@@ -80,7 +81,7 @@ action handle_metrics(const site& s, const call_ptr& c) {
 }
 
 action handle_permissions(const site& s, const call_ptr&) {
-  return json_document(json{{"asked", s.auth.requires_credentials()}, {"collections", permissions_of(s.facade.system())}});
+  return json_document(reports::write(reports::permissions{s.auth.requires_credentials(), reports::permissions_of(s.facade.system())}));
 }
 
 action handle_cluster(const site& s, const call_ptr& c) {
@@ -146,7 +147,7 @@ action start_backup(const site& s, const call_ptr& c) {
   if (!s.settings.take_backup)
     return render(invalid_field("directory", "this node keeps its data only in memory, so it cannot take a backup."), c->r);
   return operate([&s, directory](auto done) { s.settings.take_backup(s.prefix, directory, std::move(done)); },
-                 json_document({{"directory", directory}}));
+                 json_document(reports::write(reports::backup{directory})));
 }
 
 response add_fault(const site& s, const call_ptr& c) {
@@ -235,12 +236,12 @@ constexpr std::array all{
     fixed_path{"/actuator/health", probe, read_only, handle_health},
     fixed_path{"/actuator/health/liveness", probe, read_only, handle_health},
     fixed_path{"/actuator/health/readiness", probe, read_only, handle_health},
-    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "The current problems of the whole system", {"conditions"}},
-    fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", {"info"}},
+    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "The current problems of the whole system", report_of_node<reports::conditions>},
+    fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", report_of_node<reports::info>},
     fixed_path{"/actuator/prometheus", is_operation | server_wide, read_only, handle_metrics},
-    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", {"history"}},
-    fixed_path{"/actuator/settings", management, read_only, handle_settings, "A node's settings, with secrets masked", {"setting[]"}},
-    fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", {"permissions"}},
+    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", report_of_node<reports::history>},
+    fixed_path{"/actuator/settings", management, read_only, handle_settings, "A node's settings, with secrets masked", report_of_node<std::vector<reports::setting>>},
+    fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", report_of_node<reports::permissions>},
     fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, show_report<op::show_circuit_breakers>, "The bulkhead and the circuit breaker of each context", response_of<op::show_circuit_breakers>()},
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, show_report<op::show_supervisors>, "The supervision tree", response_of<op::show_supervisors>()},
     fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, sorted by the age of their oldest message", response_of<op::list_actors>()},
@@ -249,10 +250,10 @@ constexpr std::array all{
     fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", response_of<op::list_outbox>()},
     fixed_path{"/actuator/calls", asked_of_leader, read_only, list_backlog, "External services, and their calls that have no result yet", response_of<op::list_calls>()},
     fixed_path{"/actuator/schedules", asked_of_leader, read_only, show_report<op::list_schedules>, "Schedules, with their last and next due time", response_of<op::list_schedules>()},
-    fixed_path{"/actuator/traces", is_operation, read_only, handle_traces, "Recent spans", {"spans"}},
-    fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", {"spans"}},
-    fixed_path{"/actuator/cluster", is_operation, read_only, handle_cluster, "The nodes of the cluster", {"cluster"}},
-    fixed_path{"/actuator/groups", is_operation, read_only, handle_groups, "Consumer groups, with their members and their lag", {"consumerGroup[]"}},
+    fixed_path{"/actuator/traces", is_operation, read_only, handle_traces, "Recent spans", report_of_node<reports::spans>},
+    fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", report_of_node<reports::spans>},
+    fixed_path{"/actuator/cluster", is_operation, read_only, handle_cluster, "The nodes of the cluster", report_of_node<reports::cluster_status>},
+    fixed_path{"/actuator/groups", is_operation, read_only, handle_groups, "Consumer groups, with their members and their lag", report_of_node<std::vector<reports::consumer_group>>},
 
     fixed_path{"/actuator/cluster/{node}", managed_by_leader, "DELETE, OPTIONS", change_node},
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},
@@ -270,7 +271,7 @@ constexpr std::array all{
     fixed_path{"/actuator/losses", managed_by_leader, read_only, list_losses, "The transactions that a loss of data has left incomplete (open items), and how they were settled", response_of<op::list_losses>()},
     fixed_path{"/actuator/losses/resolve", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
     fixed_path{"/actuator/losses/write-off", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
-    fixed_path{"/actuator/senders", management, read_only, list_rejected_senders, "The clients that are rejected because their requests caused failures", {"rejectedSender[]"}},
+    fixed_path{"/actuator/senders", management, read_only, list_rejected_senders, "The clients that are rejected because their requests caused failures", report_of_node<std::vector<reports::rejected_sender>>},
     fixed_path{"/actuator/senders/{sender}", management, "DELETE, OPTIONS", lift_rejection},
     fixed_path{"/actuator/barrier", management, read_only, handle_barrier},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},

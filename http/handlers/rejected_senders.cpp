@@ -8,6 +8,7 @@
 
 #include "core/base/process/sender_quarantine.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/resources/node_reports.hpp"
 
 namespace crema::http {
 
@@ -34,28 +35,21 @@ std::optional<process::sender_id> parse_sender(const std::string& id) {
 json rejections_of_node(const site& s) {
   auto all = json::array();
   if (!s.settings.quota.enabled) return all;  // without quotas, this node rejects no sender
-  for (const auto& r : sender_quarantine::of_process().rejections(sender_quarantine::steady_ms())) {
-    json shown{{"id", id_of_sender(r.sender)}, {"remainingMs", r.left_ms}};
-    if (!r.name.empty()) shown["name"] = r.name;
-    if (!r.reason.empty()) shown["reason"] = r.reason;
-    all.push_back(std::move(shown));
-  }
+  for (const auto& r : sender_quarantine::of_process().rejections(sender_quarantine::steady_ms()))
+    all.push_back(reports::write(
+        reports::rejected_sender{id_of_sender(r.sender), r.left_ms, reports::unless_empty(r.name), reports::unless_empty(r.reason)}));
   return all;
 }
 
 // Merges the nodes' lists of blocked senders (clients). Entries for one sender are combined, because one node may know the sender's name,
 // and another node the reason.
-response show_rejections(const std::map<std::string, json>& reports, const request&) {
-  std::map<std::string, json> by_id;
-  for (const auto& [node, report] : reports)
-    for (const auto& reported_sender : report) {
-      auto& known = by_id.try_emplace(reported_sender.at("id").get<std::string>(), reported_sender).first->second;
-      const auto remaining_ms = std::max(known.at("remainingMs"), reported_sender.at("remainingMs"));
-      known.update(reported_sender);
-      known["remainingMs"] = remaining_ms;
-    }
+response show_rejections(const std::map<std::string, json>& of_nodes, const request&) {
+  std::map<std::string, reports::rejected_sender> by_id;
+  for (const auto& [node, report] : of_nodes)
+    for (const auto& sender : reports::read<std::vector<reports::rejected_sender>>(report))
+      reports::by_fields()(by_id.try_emplace(sender.id, sender).first->second, sender);
   auto all = json::array();
-  for (auto& [id, reported_sender] : by_id) all.push_back(std::move(reported_sender));
+  for (const auto& [id, sender] : by_id) all.push_back(reports::write(sender));
   return json_document(all);
 }
 

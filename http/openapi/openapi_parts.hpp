@@ -113,8 +113,9 @@ void describe_references(json& row_schema, const system_declaration& system, con
 /// Adds to the description of a write operation which constraints can reject the command, and with which status.
 void describe_violations(json& operation, const system_declaration& system, const context_declaration& context, verb on);
 
-/// The response schemas of the operator endpoints, for components/schemas.
-json operator_schemas();
+/// `all` and `components` are components/schemas. The schemas of other responses to operators are derived (report_schema.hpp).
+void add_request_schemas(json& all);
+json health_schema(json& components);
 
 json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description);
 /// A schema under one media type.

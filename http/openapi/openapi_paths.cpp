@@ -14,10 +14,12 @@
 #include "core/reports/erasures.hpp"
 #include "core/reports/fault.hpp"
 #include "core/reports/losses.hpp"
+#include "core/reports/traces.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
 #include "http/openapi/report_schema.hpp"
+#include "http/resources/node_reports.hpp"
 #include "http/resources/paging.hpp"
 
 namespace crema::http::openapi {
@@ -671,7 +673,6 @@ void add_management(json& document, std::span<const fixed_path> rows, const serv
         if (std::ranges::count(o.problems, status) == 0) o.problems.push_back(status);
     paths[path][method] = managing(std::move(o), settings);
   };
-  const auto done = [](const char* description, const char* schema) { return ok(description, as_json(schema_ref(schema))); };
   const auto report = [&]<class Report>(const Report& /*of_type*/) { return as_json(schema_of_report<Report>(components)); };
   const json nothing = {{"204", answer("Done.")}};
 
@@ -696,7 +697,7 @@ void add_management(json& document, std::span<const fixed_path> rows, const serv
   add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
   add("delete", "/actuator/senders/{sender}", "Lift the rejection of a sender, on all nodes", nothing, {404});
   add("get", "/actuator/barrier", "Wait until all acknowledged changes have had their effects",
-      done("All effects are complete.", "barrier"), {400, 409});
+      ok("All effects are complete.", report(reports::passed_barrier())), {400, 409});
   paths["/actuator/barrier"]["parameters"].push_back(
       query("timeoutMs", with(between(1, barrier_timeout_ms_max), "default", barrier_timeout_ms_default), "The longest time to wait."));
   add("get", "/actuator/erasures", "Erasures of personal data", ok("The erasures, newest first.", report(reports::erasures())), {});
@@ -705,12 +706,14 @@ void add_management(json& document, std::span<const fixed_path> rows, const serv
   paths["/actuator/erasures"]["post"]["parameters"].push_back(query("dryRun", boolean_schema, "Only find what would be erased."));
   const std::string lines = "/actuator/imports/{name}/lines";
   add("post", lines, "Import a batch of lines",
-      done("The numbers of imported and skipped lines. If `stopped` is present, the import has stopped at that line.", "importOutcome"),
+      ok("The numbers of imported and skipped lines. If `stopped` is present, the import has stopped at that line.",
+         report(reports::import_outcome())),
       {413});
   paths[lines]["post"]["requestBody"] = body_of(content("application/octet-stream", formatted("binary")));
   paths[lines]["post"]["parameters"].push_back(
       query("firstLine", with(between(1, import_number_max), "default", 1), "The number of the body's first line in its file."));
-  add("post", "/actuator/backup", "Take a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
+  add("post", "/actuator/backup", "Take a backup", ok("The copy is complete.", report(reports::backup())), {409, 415, 422},
+      "backupRequest");
   const auto fault = schema_of_report<reports::fault>(components), removed = report(reports::removed_faults());
   if (!settings.faults_enabled) return;  // the remaining paths exist only with faults.enabled
   add("get", "/actuator/faults", "Injected faults", ok("The faults, and how often each fired.", as_json(list_of(fault))), {404});
@@ -735,16 +738,15 @@ operation health_probe(const char* summary, const char* schema) {
 void add_operations(json& document, std::span<const fixed_path> rows, const server_settings& settings) {
   add_tag(document, "operations", "The state of the node.");
   add_tag(document, "management", "Operations that change the node; see http.managementToken and security.keysFile.");
-  document["components"]["schemas"].update(operator_schemas());
+  auto& components = document["components"]["schemas"];
+  add_request_schemas(components);
+  components["health"] = health_schema(components);
+  // Other parts of the document refer to these by name.
+  add_schemas_of<reports::probe, reports::causal_tree, reports::pending_effect>(components);
   auto& paths = document["paths"];
   for (const auto& row : rows) {
     if (row.summary.empty() || !row.allow.starts_with("GET")) continue;
-    const auto name = row.response.schema_name;
-    const auto named = schema_ref(std::string(name.substr(0, name.find("[]"))));
-    const auto schema = name.empty()           ? row.response.schema(document["components"]["schemas"])
-                        : name.ends_with("[]") ? list_of(named)
-                                               : named;
-    const auto o = operator_report(std::string(row.summary), as_json(schema));
+    const auto o = operator_report(std::string(row.summary), as_json(row.response.schema(components)));
     paths[std::string(row.path)]["get"] = has(row.traits, path_trait::is_management) ? managing(o, settings) : o;
     if (has(row.traits, path_trait::by_leader))
       paths[std::string(row.path)]["get"]["responses"]["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");

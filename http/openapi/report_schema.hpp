@@ -19,7 +19,7 @@ void annotate(json& schema, const Rule& rule) {
     annotate(schema, rule.rule);
     if (!rule.description.empty()) schema["description"] = rule.description;
     if (!rule.values.empty()) schema["enum"] = std::vector(rule.values.begin(), rule.values.end());
-    if (!rule.keywords.empty()) schema.update(json_or_throw(rule.keywords));
+    if (!rule.keywords.empty()) schema.merge_patch(json_or_throw(rule.keywords));
   }
 }
 
@@ -35,8 +35,10 @@ json schema_of_fields(json& components) {
   };
   const T any;
   T::fields(add, any);
-  if constexpr (requires { T::example; }) return with_example(object(required, optional), json_or_throw(T::example));
-  return object(required, optional);
+  auto schema = object(required, optional);
+  if constexpr (requires { T::example; }) schema["examples"] = json::array({json_or_throw(T::example)});
+  if constexpr (requires { T::description; }) schema["description"] = T::description;
+  return schema;
 }
 
 /// Adds each struct that has a `schema_name` to `components`, and refers to it there.
@@ -62,6 +64,11 @@ json schema_of_report(json& components) {
   } else {
     return schema_of_fields<T>(components);
   }
+}
+
+template <class... Reports>
+void add_schemas_of(json& components) {
+  (schema_of_report<Reports>(components), ...);
 }
 
 }  // namespace crema::http::openapi

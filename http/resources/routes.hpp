@@ -60,8 +60,6 @@ using handler = action (*)(const site&, const std::shared_ptr<const call>&);
 
 /// What is derived from the type of a path's response (handlers/operation_paths.hpp).
 struct response_type {
-  /// The name of a schema in operator_schemas.cpp, such as "health", or "setting[]" for a list, if the response has no type.
-  std::string_view schema_name = {};
   /// Adds the schemas that the response needs to `components`, and returns its own. Null if the response has no content.
   nlohmann::json (*schema)(nlohmann::json& components) = nullptr;
   /// Merges the responses of the shards' leaders. Throws json::exception if a part is not such a response.

@@ -31,7 +31,11 @@ struct operated_node : shipping_node {
   json problems() { return testing::health_of(*this).at("services").value("problems", json::array()); }
   entry_id id_of(std::size_t row) { return entry_id::parse(calls().at(row).at("id").get<std::string>()).value(); }
   json call_step() {
-    return node().read(operations::trace_causes{system().context_named("parcel").index, 1})->write().at("steps").at(0).at("steps").at(0);
+    return reports::write(node().read(operations::trace_causes{system().context_named("parcel").index, 1})->write())
+        .at("steps")
+        .at(0)
+        .at("steps")
+        .at(0);
   }
   void break_it(const json& fault) {
     REQUIRE(node().try_read(operations::add_fault{fault}));
@@ -281,7 +285,7 @@ TEST_CASE("dead letters: given a result or a webhook that the decider rejects, t
   webhook.command = value::of(noting("delivered", {"it"}));
   (void)n.send(webhook);
   n.wait(100ms, 10ms);
-  const auto last = n.node().read(operations::trace_causes{0, 1})->write().at("steps").back();
+  const auto last = reports::write(n.node().read(operations::trace_causes{0, 1})->write()).at("steps").back();
   CHECK(last["cause"] == "webhook");
   CHECK(last["aggregate"] == "parcel/1");
   CHECK(last["events"] == json::array({"ResultNoted"}));
@@ -306,7 +310,7 @@ TEST_CASE("causal tree: given a call that failed once and was then looked up, th
   CHECK(result["cause"] == "result");
   CHECK(result["aggregate"] == "parcel/1");
   CHECK(result["events"] == json::array({"ResultNoted"}));
-  CHECK(n.node().read(operations::trace_causes{0, 1})->write()["steps"].size() == 1);
+  CHECK(reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"].size() == 1);
 }
 
 TEST_CASE("service faults: given a lost request or response, then the attempt times out, and may have been sent") {

@@ -32,7 +32,7 @@ std::string outline(const json& steps, const std::string& indent = "") {
 }
 
 std::string outline(stepped_node& n, std::string_view context, std::uint64_t id) {
-  const auto tree = n.node().read(operations::trace_causes{n.system().context_named(context).index, id})->write();
+  const auto tree = reports::write(n.node().read(operations::trace_causes{n.system().context_named(context).index, id})->write());
   REQUIRE(tree.is_object());
   CHECK(tree["complete"] == true);
   return outline(tree["steps"]);
@@ -119,7 +119,7 @@ TEST_CASE("causal tree: given an order and its cancel, then each is one tree fro
   CHECK(outline(n, "order", 1) == expected);
   CHECK(outline(n, "drink", 1) == expected);  // every participant has the same conversations
   CHECK(outline(n, "sale", 1) == expected);
-  const auto tree = n.node().read(operations::trace_causes{0, 1})->write();
+  const auto tree = reports::write(n.node().read(operations::trace_causes{0, 1})->write());
   CHECK(tree["aggregate"] == "order/1");
   CHECK(tree["durationMs"] == 5);
   check_order(tree["steps"], nullptr);
@@ -162,7 +162,7 @@ TEST_CASE("causal tree: given a stopped receiver, then its message is shown as w
   n.advance(milliseconds(700));
   n.switch_context("drink", true);
   CHECK(outline(n, "order", 1) == whole_order);
-  const auto drink = n.node().read(operations::trace_causes{0, 1})->write()["steps"][0]["steps"][0]["steps"][1];
+  const auto drink = reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"][0]["steps"][0]["steps"][1];
   CHECK(drink["queuedMs"] == 0);
   CHECK(drink["handledMs"] >= 700);
 }
@@ -170,8 +170,8 @@ TEST_CASE("causal tree: given a stopped receiver, then its message is shown as w
 TEST_CASE("causal tree: given nothing recorded under an id, then there is no tree") {
   cafe n;
   (void)n.place();
-  CHECK(n.node().read(operations::trace_causes{0, 2})->write().is_null());
-  CHECK(n.node().read(operations::trace_causes{4, 1})->write().is_null());  // a context that only carries views
+  CHECK(reports::write(n.node().read(operations::trace_causes{0, 2})->write()).is_null());
+  CHECK(reports::write(n.node().read(operations::trace_causes{4, 1})->write()).is_null());  // a context that only carries views
 }
 
 TEST_CASE(
@@ -182,7 +182,7 @@ TEST_CASE(
   fault late("replied:x");
   CHECK(n.ask("account", 1, transfer{7, "x", "main"}).rejected);
   n.advance(milliseconds(100));
-  CHECK(n.node().read(operations::trace_causes{n.system().context_named("ledger").index, 1})->write().is_null());
+  CHECK(reports::write(n.node().read(operations::trace_causes{n.system().context_named("ledger").index, 1})->write()).is_null());
   CHECK(outline(n, "account", 1).ends_with("\naccount/1 request:transfer (rejected)\n"));
 }
 
@@ -190,10 +190,10 @@ TEST_CASE("causal tree: a timer is pending until it is due, and then starts a tr
   plain_node n;
   (void)n.ask("account", {}, remind_later{500, "tea"});
   CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring (waiting)\n");
-  CHECK(n.node().read(operations::trace_causes{0, 1})->write()["steps"][0]["steps"][0]["dueAt"].is_string());
+  CHECK(reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"][0]["steps"][0]["dueAt"].is_string());
   n.advance(milliseconds(501));
   CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring (fired)\naccount/1 timer:ring Rung\n");
-  const auto roots = n.node().read(operations::trace_causes{0, 1})->write()["steps"];
+  const auto roots = reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"];
   const auto &before = roots.at(0), &after = roots.at(1);
   CHECK(after.at("handledMs") >= 500);
   CHECK(after.at("traceId") != before.at("traceId"));
@@ -213,7 +213,7 @@ TEST_CASE("causal tree: given a year of renewals, then an invoice has only its o
   n.advance(milliseconds(11500));
   CHECK(outline(n, "invoice", 7) ==
         "plan/1 timer:renew Renewed\n  invoice/7 message:open_invoice Invoiced\n  plan/1 timer:renew (fired)\n");
-  CHECK(n.node().read(operations::trace_causes{0, 1})->write()["steps"].size() == 12);
+  CHECK(reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"].size() == 12);
   const auto truncated = read_within(n, "plan", {.steps_max = 6});
   CHECK_FALSE(truncated.complete);
   REQUIRE(truncated.roots.size() == 3);
@@ -258,7 +258,7 @@ TEST_CASE("causal tree: a dead letter is marked, has its effects as children aft
   const std::string letter = "account/1 request Deposited\n  shadow/1 message:note";
   const std::string after = "  desk/1 notification\n";
   REQUIRE(outline(n, "account", 1) == before + letter + " (dead)\n" + after + before);
-  const auto dead = n.node().read(operations::trace_causes{0, 1})->write()["steps"][1]["steps"][0]["deadLetter"];
+  const auto dead = reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"][1]["steps"][0]["deadLetter"];
   CHECK(dead["attempts"] == 5);
   const auto settle_letter = [&](bool replay) {
     resolve_dead_letter(n.node(), dead["id"].get<std::uint64_t>(), replay, [](const auto& why) { CHECK_FALSE(why); });

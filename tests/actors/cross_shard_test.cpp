@@ -74,7 +74,7 @@ TEST_CASE("across shards: an order takes stock in three shards, and its trace an
   w.wait(1s);
   w.check_whole_or_nothing();
 
-  const auto tree = w[0].node().read(operations::trace_causes{0, answer->answer->resource.id})->write();
+  const auto tree = reports::write(w[0].node().read(operations::trace_causes{0, answer->answer->resource.id})->write());
   std::multiset<int> shards;
   for (const auto& step : tree["steps"][0]["steps"])
     if (step["cause"] == "ask") shards.insert(step["shard"].get<int>());

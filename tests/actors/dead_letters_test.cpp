@@ -88,7 +88,7 @@ TEST_CASE("dead letters: a timer that its rule rejects is kept, and the trace sh
   REQUIRE_FALSE(n.ask("account", id, remind_later{300, "renew"}).rejected);
   n.check_keeps_until_repaired("ring");
   CHECK(n.row<account>("account", id)->tags == "open,(renew),renew,");
-  CHECK_THAT(n.node().read(operations::trace_causes{n.system().context_named("account").index, id})->write().dump(),
+  CHECK_THAT(reports::write(n.node().read(operations::trace_causes{n.system().context_named("account").index, id})->write()).dump(),
              Catch::Contains("deadLetter"));
 }
 
@@ -166,7 +166,8 @@ TEST_CASE("dead letters: given a request, when it is replayed, then it is carrie
   CHECK(again.replayed);
   CHECK(n.row<account>("account", again.resource.id)->balance == 7);
   CHECK(n.rows_in(storage::table::state) == 2);  // the account and its shadow
-  const auto tree = n.node().read(operations::trace_causes{n.system().context_named("account").index, again.resource.id})->write().dump();
+  const auto tree =
+      reports::write(n.node().read(operations::trace_causes{n.system().context_named("account").index, again.resource.id})->write()).dump();
   CHECK(tree.find("Deposited") != std::string::npos);
   check_at_rest(n);
 }

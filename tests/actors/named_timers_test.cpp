@@ -115,7 +115,8 @@ TEST_CASE("named timers: a cancelled timer leaves the table and the count at onc
   n.set({"x", ""});
   n.check_at_rest();
   CHECK(n.steps_at_rest() == "(a)()");
-  CHECK(n[0].node().read(operations::trace_causes{0, 1})->write().dump().find(R"("state":"cancelled")") != std::string::npos);
+  CHECK(reports::write(n[0].node().read(operations::trace_causes{0, 1})->write()).dump().find(R"("state":"cancelled")") !=
+        std::string::npos);
 }
 
 TEST_CASE("named timers: a timer that is dropped after it has fired frees its name, and survives a restore as a dead letter") {

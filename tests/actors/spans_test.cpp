@@ -143,7 +143,7 @@ struct faulty_cafe : traced_node {
     return answer->ok();
   }
   json conversations(std::uint64_t order = 1) {
-    return node().read(operations::trace_causes{system().context_named("order").index, order})->write().at("steps");
+    return reports::write(node().read(operations::trace_causes{system().context_named("order").index, order})->write()).at("steps");
   }
 
   std::uint8_t orders = 0;
@@ -237,7 +237,7 @@ TEST_CASE("spans: given the cancel of an order, then the spans of drink, payment
   check_child(one(all, "notify", "notification", "customercenter"), order);
 
   // The causal tree takes its times from the spans.
-  const auto tree = n.node().read(operations::trace_causes{0, 1})->write();
+  const auto tree = reports::write(n.node().read(operations::trace_causes{0, 1})->write());
   CHECK(tree["steps"][1]["spanId"].is_string());
   CHECK(tree["steps"][1].contains("committedMs"));
 }
@@ -289,7 +289,7 @@ TEST_CASE("spans: given a message whose handler throws twice, then the attempts 
   const auto all = n.spans(request);
   CHECK(std::ranges::count_if(all, [](const span& s) { return s.kind == "handle" && s.failed; }) == 2);
   CHECK(std::count_if(all.begin(), all.end(), [](const span& s) { return s.kind == "wait" && s.where == "shadow"; }) == 1);
-  CHECK(marks_in(n.node().read(operations::trace_causes{0, 1})->write()["steps"]) ==
+  CHECK(marks_in(reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"]) ==
         "account/1\n  shadow/1: 2 crash, 2 restart, 2 redelivery\n  desk/1\n");
 }
 
@@ -303,7 +303,7 @@ TEST_CASE("spans: given a notification that needs retries, then each attempt has
   const auto all = n.spans(request);
   CHECK(std::count_if(all.begin(), all.end(), [](const span& s) { return s.kind == "notify"; }) == 3);
   CHECK(count_failed(all) == 2);
-  CHECK(n.node().read(operations::trace_causes{0, 1})->write()["steps"][0]["steps"][1]["failedTries"] == 2);
+  CHECK(reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"][0]["steps"][1]["failedTries"] == 2);
 }
 
 TEST_CASE("marks: given crashes and a dropped message, sampled or not, then each is marked at its own step") {
@@ -341,7 +341,7 @@ TEST_CASE("marks: given a dead letter that is replayed, then each of the two ste
   resolve_dead_letter(n.node(), n.node().show(operations::list_dead_letters{}).at(0).at("id").get<std::uint64_t>(), true,
                       [](const auto&) {});
   n.advance(milliseconds(3000));
-  CHECK(marks_in(n.node().read(operations::trace_causes{0, 1})->write()["steps"]) ==
+  CHECK(marks_in(reports::write(n.node().read(operations::trace_causes{0, 1})->write())["steps"]) ==
         "account/1\n  shadow/1: 5 crash, 4 restart, 4 redelivery\n    shadow/1: 1 crash, 1 restart, 1 redelivery\n  desk/1\n");
 }
 
@@ -362,7 +362,8 @@ TEST_CASE("marks: given an order that is rejected and has no record, then its tr
     REQUIRE_FALSE(n.order(false));
     CHECK(marks_in(n.conversations()) ==
           "order/1 rejected: 1 rejection\n  payment/1 rejected: 1 rejection\n    sale rejected: 1 rejection\n");
-    const auto of_payment = n.node().read(operations::trace_causes{n.system().context_named("payment").index, 1})->write()["steps"];
+    const auto of_payment =
+        reports::write(n.node().read(operations::trace_causes{n.system().context_named("payment").index, 1})->write())["steps"];
     CHECK(marks_in(of_payment) == "payment/1 rejected: 1 rejection\n  sale rejected: 1 rejection\n");
     CHECK(of_payment[0]["cause"] == "ask");
     CHECK_THAT(of_payment[0]["marks"][0]["note"].get<std::string>(), Catch::Contains("'sale' is stopped"));

@@ -656,7 +656,7 @@ TEST_CASE("transactions: of two transactions that wait for each other, the young
   CHECK(b.settle() == (pay_each_other ? by_account{{1, 27}, {2, -27}} : by_account{{1, -3}, {2, -30}, {3, 21}, {4, 12}}));
   CHECK((outcome_of(younger) == "ok" && younger->answers == 1));
   CHECK(b.metric("crema_transaction_repeats_total") == 1);
-  CHECK_THAT(b.home(2).node().read(operations::trace_causes{0, 2})->write().dump(), Contains(R"("kind":"repeat")"));
+  CHECK_THAT(reports::write(b.home(2).node().read(operations::trace_causes{0, 2})->write()).dump(), Contains(R"("kind":"repeat")"));
 }
 
 TEST_CASE("transactions: a transaction that makes an older one wait goes on, as long as it waits for no transaction itself") {
@@ -694,7 +694,7 @@ TEST_CASE("transactions: of three transactions in a cycle, only the youngest run
   CHECK(b.repeats() == (loses_probes && b.size() > 1 ? 0 : 1));
   CHECK(b.settle() == by_account{{4, 5}, {5, 4}, {6, 3}});
   CHECK((std::ranges::all_of(sent, &testing::stepped_node::pending::ok) && b.repeats() == 1));
-  CHECK_THAT(b.home(3).node().read(operations::trace_causes{0, 3})->write().dump(), Contains(R"("kind":"repeat")"));
+  CHECK_THAT(reports::write(b.home(3).node().read(operations::trace_causes{0, 3})->write()).dump(), Contains(R"("kind":"repeat")"));
 }
 
 TEST_CASE("transactions: a wait that closes two cycles ends both, also if one victim has its coordinator in another shard") {
@@ -1174,7 +1174,7 @@ TEST_CASE("transactions: the locks, the actors, the trace and a metric show who 
 
   CHECK(b.settle() == by_account{{2, 7}});
   CHECK(b.metric(R"(crema_conflicts_total{context="account"})") == 2);
-  CHECK_THAT(b.home(2).node().read(operations::trace_causes{0, 2})->write().dump(), Contains(R"("kind":"conflict")"));
+  CHECK_THAT(reports::write(b.home(2).node().read(operations::trace_causes{0, 2})->write()).dump(), Contains(R"("kind":"conflict")"));
 }
 
 TEST_CASE("transactions: given a transaction that runs again, then its trace shows an accepted ask of the first attempt as dropped") {
@@ -1183,7 +1183,7 @@ TEST_CASE("transactions: given a transaction that runs again, then its trace sho
   (void)b.begin(1, changing(0, {change(3, 1), approval, approval, change(4, 1)}));
   (void)b.begin(2, changing(0, {change(4, 1), approval, change(3, 1)}));
   CHECK(b.settle() == by_account{{3, 2}, {4, 3}});
-  const auto ask = b.home(2).node().read(operations::trace_causes{0, 2})->write().at("steps").back().at("steps").at(0);
+  const auto ask = reports::write(b.home(2).node().read(operations::trace_causes{0, 2})->write()).at("steps").back().at("steps").at(0);
   CHECK((ask.at("aggregate") == "account/4" && ask.at("state") == "dropped"));
 }
 

@@ -31,6 +31,10 @@ cluster_view three_nodes() {
   return v;
 }
 
+nlohmann::json stop_of(const std::vector<nlohmann::json>& shards, const std::string& node) {
+  return reports::write(show_stop(reports::read<std::vector<reports::cluster_shard>>(shards), node));
+}
+
 strings problems(const cluster_view& v) { return show(v).at("problems"); }
 
 strings conditions(const cluster_view& v, bool is_down = false) {
@@ -223,11 +227,11 @@ TEST_CASE("drain: a node whose replicas move can be stopped once the last one ha
   const auto moving = show(v);
   v.configuration = {{1, 2, 4}};
   const auto moved = show(v);
-  CHECK(show_stop({before, before}, "n3").is_null());
-  CHECK(show_stop({moved, before}, "n3").at("state") == "pending");
-  CHECK(show_stop({moved, moving, moved}, "n3") ==
+  CHECK(stop_of({before, before}, "n3").is_null());
+  CHECK(stop_of({moved, before}, "n3").at("state") == "pending");
+  CHECK(stop_of({moved, moving, moved}, "n3") ==
         nlohmann::json{{"state", "pending"}, {"reasons", {"Shard 1: The replica on n3 has not moved yet. n4 is receiving a copy."}}});
-  CHECK(show_stop({moved, moved}, "n3").at("state") == "safe");
+  CHECK(stop_of({moved, moved}, "n3").at("state") == "safe");
 }
 
 }  // namespace crema::cluster::cluster_status_test

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/facade/node_requests.hpp"
+#include "cluster/router/merged_status.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/reference_part.hpp"
@@ -391,16 +392,29 @@ TEST_CASE("shard router: the cluster status shows which shards a node leads, and
     return nlohmann::json{
         {"status", leader.empty() ? "DOWN" : "UP"}, {"leader", leader}, {"problems", problems}, {"nodes", {node("n1"), node("n2")}}};
   };
-  const auto well = merge_cluster_status({seen("n1", 0, {"old"}), seen("n2", 40, {"old", "slow"}), seen("n2", 3, {})});
+  const auto merged = [](const std::vector<nlohmann::json>& shards) {
+    return reports::write(merge_cluster_status(reports::read<std::vector<reports::cluster_shard>>(shards)));
+  };
+  const auto well = merged({seen("n1", 0, {"old"}), seen("n2", 40, {"old", "slow"}), seen("n2", 3, {})});
   CHECK(well.at("status") == "UP");
   CHECK(well.at("problems") == nlohmann::json{"old", "slow"});
-  CHECK(well.at("nodes").at(0) ==
-        nlohmann::json{{"node", "n1"}, {"role", "leader"}, {"behind", 40}, {"leads", {0}}, {"replicas", {0, 1, 2}}});
-  CHECK(well.at("nodes").at(1) ==
-        nlohmann::json{{"node", "n2"}, {"role", "leader"}, {"behind", 0}, {"leads", {1, 2}}, {"replicas", {0, 1, 2}}});
+  CHECK(well.at("nodes").at(0) == nlohmann::json{{"node", "n1"},
+                                                 {"address", ""},
+                                                 {"drained", false},
+                                                 {"role", "leader"},
+                                                 {"behind", 40},
+                                                 {"leads", {0}},
+                                                 {"replicas", {0, 1, 2}}});
+  CHECK(well.at("nodes").at(1) == nlohmann::json{{"node", "n2"},
+                                                 {"address", ""},
+                                                 {"drained", false},
+                                                 {"role", "leader"},
+                                                 {"behind", 0},
+                                                 {"leads", {1, 2}},
+                                                 {"replicas", {0, 1, 2}}});
   CHECK(well.at("shards").size() == 3);
 
-  const auto worse = merge_cluster_status({seen("n1", 0, {"old"}), seen("", 0, {"nobody leads"})});
+  const auto worse = merged({seen("n1", 0, {"old"}), seen("", 0, {"nobody leads"})});
   CHECK(worse.at("problems") == nlohmann::json{"nobody leads", "old"});
   CHECK(worse.at("status") == "DOWN");
   CHECK(worse.at("leader") == "");
@@ -408,7 +422,7 @@ TEST_CASE("shard router: the cluster status shows which shards a node leads, and
 
   auto unknown = seen("", 0, {"nobody leads"});
   unknown["nodes"].clear();
-  CHECK(merge_cluster_status({unknown, seen("n2", 0, {})}).at("nodes").at(1).at("leads") == nlohmann::json{1});
+  CHECK(merged({unknown, seen("n2", 0, {})}).at("nodes").at(1).at("leads") == nlohmann::json{1});
 }
 
 TEST_CASE("shard router: it is ready while any shard is") {

@@ -220,14 +220,14 @@ class facade : public shard_facade {
     struct without_steps final : causal_tree_draft {
       const telemetry::span_query& query_for_other_nodes() const noexcept override { return query; }
       bool set_remote_spans(std::vector<telemetry::span_excerpt>) override { return false; }
-      nlohmann::json write() const override { return tree; }
+      std::optional<reports::causal_tree> write() const override { return tree; }
 
       telemetry::span_query query;
-      nlohmann::json tree;
+      std::optional<reports::causal_tree> tree;
     };
     const std::lock_guard lock(mutex_);
     auto draft = std::make_unique<without_steps>();
-    if (rows.contains(id)) draft->tree = {{"aggregate", "cup/" + std::to_string(id)}, {"steps", nlohmann::json::array()}};
+    if (rows.contains(id)) draft->tree = reports::causal_tree{"cup/" + std::to_string(id)};
     return draft;
   }
   reports::locks answer(const operations::list_locks& asked) { return {.more = asked.context ? 1U : 0U}; }

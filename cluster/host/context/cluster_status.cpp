@@ -38,11 +38,12 @@ bool is_reached(const cluster_view& v, const std::string& node) {
 
 std::uint64_t behind(const cluster_view& v, const node_report& r) { return v.raft.committed - std::min(v.raft.committed, r.applied); }
 
-constexpr std::array<std::string_view, 3> stop_state_names{"safe", "pending", "unsafe"};
+using stop_advice = reports::cluster_node::stop_advice;
 
-json show_stop_status(const stop_status& status) {
-  return {{"state", stop_state_names.at(static_cast<std::size_t>(status.state))},
-          {"reasons", status.reason.empty() ? json::array() : json::array({status.reason})}};
+stop_advice show_stop_status(const stop_status& status) {
+  stop_advice shown{std::string(stop_advice::states[static_cast<std::size_t>(status.state)])};
+  if (!status.reason.empty()) shown.reasons.push_back(status.reason);
+  return shown;
 }
 
 stop_status not_drained(const std::string& node) { return {stop_state::pending, node + " is not drained yet."}; }
@@ -82,24 +83,24 @@ stop_status evaluate_other_voters(const cluster_view& v, const std::string& node
                                   " voters would remain, which is not a majority." + absent};
 }
 
-json show_node(const cluster_view& v, const std::string& name, const node_row& row) {
-  json node{{"node", name}, {"address", row.address}, {"role", role_of(v, row.replica)}, {"drained", v.drained.contains(name)}};
-  if (!row.microservice.empty()) node["microservice"] = row.microservice;
-  if (v.drained.contains(name)) node["stop"] = show_stop_status(evaluate_stop(v, name));
+reports::cluster_node show_node(const cluster_view& v, const std::string& name, const node_row& row) {
+  reports::cluster_node node{name, row.address, role_of(v, row.replica), v.drained.contains(name)};
+  if (!row.microservice.empty()) node.microservice = row.microservice;
+  if (v.drained.contains(name)) node.stop = show_stop_status(evaluate_stop(v, name));
   if (const auto l = v.peer_connections.find(name); l != v.peer_connections.end()) {
-    node["connection"] = l->second.up ? "UP" : "DOWN";
-    node["connectionSinceMs"] = l->second.since.count();
-    if (l->second.up) node["roundTripUs"] = l->second.round_trip.count();
-    if (!l->second.last_error.empty()) node["lastError"] = l->second.last_error;
+    node.connection = l->second.up ? "UP" : "DOWN";
+    node.connection_since_ms = l->second.since.count();
+    if (l->second.up) node.round_trip_us = l->second.round_trip.count();
+    if (!l->second.last_error.empty()) node.last_error = l->second.last_error;
   }
   if (const auto r = v.reports.find(name); r != v.reports.end()) {
-    node["version"] = r->second.version;
-    if (!r->second.time_zone_rules.empty()) node["timeZoneRules"] = r->second.time_zone_rules;
-    if (r->second.is_unconfirmed && name == leader_of(v)) node["unconfirmed"] = true;
-    node["upMs"] = r->second.up_ms;
-    node["load"] = static_cast<double>(r->second.load_permille) / 1000;
-    node["diskFreeBytes"] = r->second.disk_free_bytes;
-    if (is_member(v.configuration, row.replica)) node["behind"] = behind(v, r->second);
+    node.version = r->second.version;
+    if (!r->second.time_zone_rules.empty()) node.time_zone_rules = r->second.time_zone_rules;
+    if (r->second.is_unconfirmed && name == leader_of(v)) node.is_unconfirmed = true;
+    node.up_ms = r->second.up_ms;
+    node.load = static_cast<double>(r->second.load_permille) / 1000;
+    node.disk_free_bytes = r->second.disk_free_bytes;
+    if (is_member(v.configuration, row.replica)) node.behind = behind(v, r->second);
   }
   return node;
 }
@@ -279,19 +280,11 @@ condition lack_of_leader(const cluster_view& v, const system_declaration& system
 }  // namespace
 
 json show(const cluster_view& v) {
-  auto nodes = json::array();
-  for (const auto& [name, row] : v.nodes) nodes.push_back(show_node(v, name, row));
   const auto leader = leader_of(v);
-  return {{"status", leader.empty() ? "DOWN" : "UP"},
-          {"cluster", v.cluster},
-          {"node", v.node},
-          {"leader", leader},
-          {"chosenLeader", v.chosen_leader},
-          {"term", v.raft.term},
-          {"committed", v.raft.committed},
-          {"applied", v.applied},
-          {"problems", problems_of(v)},
-          {"nodes", nodes}};
+  reports::cluster_shard shown{
+      leader.empty() ? "DOWN" : "UP", v.cluster, v.node, leader, v.chosen_leader, v.raft.term, v.raft.committed, v.applied, problems_of(v)};
+  for (const auto& [name, row] : v.nodes) shown.nodes.push_back(show_node(v, name, row));
+  return reports::write(shown);
 }
 
 // If the local replica is stalled (`is_stale`), its information about the shard is outdated. This function then does not report that the
@@ -336,22 +329,18 @@ stop_status evaluate_stop(const cluster_view& v, const std::string& node) {
   return {};
 }
 
-json show_stop(const std::vector<json>& shards, const std::string& node) {
-  const auto severity = [](const json& stop) { return std::ranges::find(stop_state_names, stop.at("state").get<std::string>()); };
+std::optional<stop_advice> show_stop(const std::vector<reports::cluster_shard>& shards, const std::string& node) {
   auto all = show_stop_status({});
   bool is_drained = false;
   for (std::size_t shard = 0; shard < shards.size(); ++shard) {
-    auto stop = show_stop_status(not_drained(node));
-    for (const auto& shown : shards[shard].at("nodes")) {
-      if (shown.at("node") != node || !shown.contains("stop")) continue;
-      stop = shown.at("stop");
-      is_drained = true;
-    }
-    if (severity(stop) > severity(all)) all["state"] = stop.at("state");
-    for (const auto& reason : stop.at("reasons"))
-      all["reasons"].push_back("Shard " + std::to_string(shard) + ": " + reason.get<std::string>());
+    const auto shown = std::ranges::find(shards[shard].nodes, node, &reports::cluster_node::node);
+    const auto own = shown != shards[shard].nodes.end() ? shown->stop : std::nullopt;
+    is_drained = is_drained || own;
+    auto stop = own.value_or(show_stop_status(not_drained(node)));
+    for (auto& reason : stop.reasons) reason.insert(0, "Shard " + std::to_string(shard) + ": ");
+    reports::by_fields()(all, stop);
   }
-  return is_drained ? all : json();
+  return is_drained ? std::optional(all) : std::nullopt;
 }
 
 }  // namespace crema::cluster

@@ -14,6 +14,7 @@
 #include "cluster/host/context/host_messages.hpp"
 #include "cluster/host/context/membership.hpp"
 #include "cluster/transport/peer_transport.hpp"
+#include "core/reports/cluster.hpp"
 #include "core/reports/condition.hpp"
 
 namespace crema::cluster {
@@ -77,8 +78,8 @@ struct stop_status {
 
 /// Decides whether this shard stays available if `node`, which must be in `v.nodes`, is stopped. Other drained nodes count as stopped.
 stop_status evaluate_stop(const cluster_view& v, const std::string& node);
-/// Combines the `stop` fields of a node over all shards. `shards` contains the result of show() for each shard. Returns null if the node is
+/// Combines the `stop` fields of a node over all shards. Returns nullopt if the node is
 /// not drained in any shard.
-nlohmann::json show_stop(const std::vector<nlohmann::json>& shards, const std::string& node);
+std::optional<reports::cluster_node::stop_advice> show_stop(const std::vector<reports::cluster_shard>& shards, const std::string& node);
 
 }  // namespace crema::cluster
