@@ -1,7 +1,7 @@
 #include "app/commands/automatic_restore.hpp"
 
 #include "app/backup/continuous_backup.hpp"
-#include "app/commands/offline.hpp"
+#include "app/commands/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 

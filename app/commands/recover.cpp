@@ -6,6 +6,7 @@
 
 #include "app/backup/backup_location.hpp"
 #include "app/commands/shard_sources.hpp"
+#include "app/commands/stored_data.hpp"
 #include "cluster/host/context/membership.hpp"
 #include "cluster/node/hosted_shard.hpp"
 #include "cluster/node/node_storage.hpp"

@@ -3,8 +3,7 @@
 #include <set>
 
 #include "app/backup/continuous_backup.hpp"
-#include "app/commands/offline.hpp"
-#include "cluster/host/context/membership.hpp"
+#include "app/commands/local_backup.hpp"
 #include "cluster/replica.hpp"
 #include "core/encoding/json.hpp"
 #include "storage/backup/download.hpp"
@@ -109,14 +108,6 @@ std::uint64_t shard_source::events_beyond(const shard_source& other, const type_
     return true;
   });
   return events;
-}
-
-bool has_peers(const storage::snapshot& shard) {
-  const auto row = cluster::read_replica_row(shard);
-  if (!row) return false;
-  const bool is_alone =
-      !row->configuration.voters.empty() && cluster::is_only_member(row->configuration, row->configuration.voters.front());
-  return !is_alone || cluster::read_nodes(shard).size() > 1 || shard.get(storage::table::meta, "microservices");
 }
 
 shard_source read_own_shard(const std::filesystem::path& shard, const storage::node_store_options& options) try {

@@ -51,10 +51,6 @@ struct shard_source {
   std::uint64_t events_beyond(const shard_source& other, const type_catalog& types) const;
 };
 
-/// Whether this replica shares its shard, or its system, with other nodes. Without peers, every entry of its log is committed, and no other
-/// node is affected by what an offline command does to the replica.
-bool has_peers(const storage::snapshot& shard);
-
 /// Opens the data file in the directory `shard`, together with the intact part of its log. Checks every page and every value, and describes
 /// any damage in the result. Throws storage_error: locked, io.
 shard_source read_own_shard(const std::filesystem::path& shard, const storage::node_store_options& options);

@@ -5,8 +5,8 @@
 #include <sstream>
 #include <utility>
 
-#include "app/commands/offline.hpp"
 #include "app/commands/recover.hpp"
+#include "app/commands/restore.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
