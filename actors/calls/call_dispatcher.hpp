@@ -5,6 +5,11 @@
 // A call is attempted only after its record is durable. It stays in the outbox until another record stores its result. The calls of one
 // group (message_groups.hpp) are sent in order. A failed attempt is retried after a backoff. A call occupies no slot during its backoff,
 // and retries use at most half of the slots. So a call that always fails blocks only its own group.
+//
+// The dispatcher owns the slots and the attempts in them, and leaves the other decisions to its parts:
+//
+//   call_inbox ──▶ call_queue ──▶ repeat_policy ──▶ service_guard ──▶ the service ──▶ call_interpreter ──▶ result_recorder
+//   durable?       next?          safe to send?     admitted?                         outcome?             ends the call
 #pragma once
 
 #include <cstdint>
