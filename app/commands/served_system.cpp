@@ -170,7 +170,7 @@ std::string folder_in_backup(const std::string& system_prefix) { return system_p
 
 bool is_bootstrapped(served_system& s) {
   for (shard_id shard = 0; shard < s.settings.cluster.shards; ++shard)
-    if (!s.cluster_node->host(shard).has_cluster()) return false;
+    if (!s.cluster_node->host(shard).published().has_cluster()) return false;
   return true;
 }
 

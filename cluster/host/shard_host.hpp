@@ -1,17 +1,15 @@
 // Hosts one shard on a node. It runs shard_machine and actor_runner, each in its own event loop, and gives other threads safe access to
-// them. Start here.
+// them through the parts in driver/. Start here.
 //
-//   peers, commits, operators ──▶ inputs ──▶ shard_machine ──▶ peers, disk
-//                                                 │ status
-//                                                 ▼
-//                                            actor_runner ──▶ the actors, and the command forwarder
+//   peers, operators ─────────────┐
+//   journal ──▶ commit_proposer ──┼──▶ input_queue ──▶ shard_machine ──▶ peers, disk
+//   reads ──▶ read_index_service ─┘                        │
+//                                                          ▼
+//                                                   published_status ──▶ actor_loop ──▶ the actors, and the command forwarder
 //
 // The host tells the request layer where to send the shard's requests. Requests between nodes bypass the state machine, because the machine
 // may be waiting for the disk. The calling thread sends these requests, and the transport thread receives them (ADR 138). The transport
 // thread also receives the node health reports.
-//
-// The Raft term is a fencing token. The actors belong to one term and commit through commit(), which rejects their changes once that term
-// is over.
 //
 // Thread-safe.
 #pragma once
@@ -27,16 +25,16 @@
 
 #include "cluster/environment.hpp"
 #include "cluster/facade/cluster_facade.hpp"
-#include "cluster/host/leadership/actor_runner.hpp"
+#include "cluster/host/driver/actor_loop.hpp"
+#include "cluster/host/driver/commit_proposer.hpp"
+#include "cluster/host/driver/input_queue.hpp"
+#include "cluster/host/driver/published_status.hpp"
+#include "cluster/host/driver/read_index_service.hpp"
 #include "cluster/host/shard_machine.hpp"
 #include "core/base/process/lifetime_guard.hpp"
-#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::cluster {
-
-/// The lag that a node reports if it cannot know how stale its data are, for example after a reset. It is the largest safe integer in JSON.
-inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 
 struct host_dependencies : host_settings {
   std::shared_ptr<environment> env;
@@ -45,13 +43,12 @@ struct host_dependencies : host_settings {
   /// Shared by all shards of the node. The host of shard 0 starts and stops it.
   std::shared_ptr<node_health_monitor> node_health;
   std::function<bool()> is_node_ready = [] { return true; };
-  /// Starts the shard's actors. They call `on_failure`, on any thread, if they stop by themselves, which includes a loss of leadership.
-  std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
+  actor_starter start_actors;
   /// Called on any thread after a fatal error. It must stop the node, because no commit can complete afterwards.
   std::function<void(const std::string& why)> on_failure;
 };
 
-class shard_host final : public storage::commit_order, public facade_host {
+class shard_host final : public facade_host {
  public:
   /// The parts of the facade that need ticks, or that must know when the actors start and stop.
   struct receivers {
@@ -78,32 +75,24 @@ class shard_host final : public storage::commit_order, public facade_host {
   shared_state& state() noexcept { return readers_.state; }
   /// Whether state() may be read; see read_access::has_replica.
   bool has_replica() const noexcept { return readers_.has_replica; }
-  /// Returns false if the message was dropped.
-  bool send(const std::string& node, host_channel channel, std::string message) {
-    return is_running_ && peer_connections_.send(node, channel, std::move(message));
-  }
+  /// The port through which the shard's journal commits.
+  commit_proposer& commits() noexcept { return commits_; }
+  const published_status& published() const noexcept { return status_; }
   cluster_view view() const;
   /// Whether this node leads the shard, and its actors are running or about to start.
-  bool leads() const;
+  bool leads() const { return status_.leads_in(actors_.term()); }
   /// Whether the other shards have confirmed, since this node started, that this shard's data were not reverted to an older state. A
   /// follower learns this from its leader. Linearizable reads wait for this confirmation.
   bool is_confirmed() const noexcept { return readers_.unconfirmed.is_confirmed(); }
   /// Records that the shard's data are confirmed as current, and resumes the reads that wait for that.
-  void confirm();
-  /// Whether the shard has been bootstrapped, on this node or on another node.
-  bool has_cluster() const;
+  void confirm() { reads_.confirm(); }
   /// Whether the shard is down, or is only restarting; see shard_status. is_down() and is_restarting() are never both true.
   bool is_down() const noexcept { return route_.is_down(); }
   bool is_restarting() const noexcept { return route_.is_restarting(); }
-  /// All nodes of the cluster.
-  std::vector<std::string> nodes() const;
   /// The applied index. Much cheaper than view(), which copies the whole status.
-  std::uint64_t applied() const;
-  /// Returns a node that may not have completed the purge (removal of erased data from disk) with this number, or an empty string if all
-  /// replicas have completed it.
-  std::string unpurged_node(std::uint64_t purge) const;
+  std::uint64_t applied() const { return status_.applied(); }
   /// Transfers leadership to any eligible node.
-  void step_down() { post(input::step_down{}); }
+  void step_down() { inputs_.post(input::step_down{}); }
   /// Marks the local replica as damaged, to inject a fault.
   void mark_damaged() const {
     if (has_replica()) *parts_.replica.is_damaged = true;
@@ -118,54 +107,33 @@ class shard_host final : public storage::commit_order, public facade_host {
   // facade_host
   std::vector<std::string> reachable() const override { return peer_connections_.reachable(); }
   bool takes_requests() const override;
-  bool knows_leader() const override;
-  /// Calls `resume` once the local state includes every acknowledged change. A node without a replica waits until its shard metadata are
-  /// that recent.
-  void await_linearizable(read_handler resume) override;
-  /// The time since the local state was last known to be current, or unknown_lag_ms if it never was.
-  std::int64_t lag_ms() noexcept override;
+  bool knows_leader() const override { return status_.knows_leader(); }
+  void await_linearizable(read_handler resume) override { reads_.await_linearizable(std::move(resume)); }
+  std::int64_t lag_ms() noexcept override { return reads_.lag_ms(); }
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   void record_poll() noexcept override { readers_.are_events_polled = true; }
   std::string timeline() const override;
-  std::uint64_t timeline_revision() const noexcept override { return timeline_revision_; }
+  std::uint64_t timeline_revision() const noexcept override { return status_.timeline_revision(); }
   std::uint64_t reported_next_sequence() const noexcept override { return readers_.reported_next_sequence; }
   nlohmann::json status() const override;
   std::vector<condition> conditions(const system_declaration& system) const override;
   void change_node(const std::string& name, node_change what, membership::answer done) override {
-    post(input::change{name, what, std::move(done)});
+    inputs_.post(input::change{name, what, std::move(done)});
   }
 
-  /// Commits a write set of the journal through Raft, and waits for the result. Throws storage::superseded if this node has lost its
-  /// leadership since the actors started, even if it has been elected again.
-  void commit(std::string_view changes) override;
-  bool try_commit(std::string_view changes, const storage::waker& wake) override;
-  /// Polls whether this node is still the leader. Returns true once a majority has confirmed that it led at the time of the first call.
-  /// Like try_commit(), it returns false while it waits, calls `wake` when it should be called again, and throws storage::superseded if
-  /// leadership is lost.
-  bool confirm_leadership(const storage::waker& wake);
-
  private:
-  enum class progress : std::uint8_t { none, waiting, succeeded, failed };
-  /// Starts a request to the state machine with `begin`, or polls the request in progress. Returns true once the request has succeeded. One
-  /// `request_` is enough, because the journal makes only one request at a time.
-  bool poll_request(const std::function<void(std::function<void(progress)>)>& begin, const storage::waker& wake);
   shard_machine::ports machine_ports();
-  actor_runner::ports runner_ports();
   node_health_monitor::ports monitor_ports();
   instant step_machine();
-  instant step_runner();
-  /// Queues an input for the state machine. An input that is not urgent does not wake the machine, and may wait until the next tick.
-  void post(input::any what, bool is_urgent = true);
   void publish(const shard_status& status);
-  void fail(const std::string& why);
-  void wake_on_failure(storage::waker wake);
-  void end_leaving();
-  void set_actors_failure(const std::string& why);
-  void receive(input::message m);
   void update_route(const shard_status& status);
-  actors::request_handle ask_for_read_index(std::uint64_t request_id);
-  void serve_read_index(const read_index_request& request, const actors::responder<read_index_response>& respond);
-  void show_metrics();
+  void fail(const std::string& why);
+  void end_leaving();
+  /// Returns false if the message was dropped.
+  bool send(const std::string& node, host_channel channel, std::string message) {
+    return is_running_ && peer_connections_.send(node, channel, std::move(message));
+  }
+  void receive(input::message m);
 
   const host_dependencies parts_;
   environment& env_ = *parts_.env;
@@ -177,29 +145,22 @@ class shard_host final : public storage::commit_order, public facade_host {
   int metrics_refresh_ = 0;
   process::lifetime_guard lifetime_guard_;  // keeps callbacks on other threads from using this host after stop()
   std::atomic<bool> is_running_{false};
-  // Whether this node leads as the only voter. No other node can then become the leader, so its leadership needs no confirmation.
-  std::atomic<bool> leads_alone_{false};
   std::promise<void> has_left_;
   const std::shared_future<void> left_ = has_left_.get_future();
   std::atomic_flag is_leaving_, is_left_set_;
-  std::atomic<progress> request_{progress::none};
 
-  mutable mutex mutex_;  // never call a callback while holding it
-  std::vector<input::any> inputs_ GUARDED_BY(mutex_);
-  shard_status status_ GUARDED_BY(mutex_);
-  std::string actors_failure_ GUARDED_BY(mutex_);
-  std::string machine_failure_ GUARDED_BY(mutex_);
-  storage::waker wake_journal_ GUARDED_BY(mutex_);  // wakes the journal's pending request if the state machine fails
-
-  // Shared pointers, because the log may keep a waker that refers to `machine_loop_`.
-  const std::shared_ptr<event_loop> machine_loop_, runner_loop_;
-  std::atomic<std::uint64_t> timeline_revision_{0};
+  // A shared pointer, because the log may keep a waker that refers to the loop.
+  const std::shared_ptr<event_loop> machine_loop_;
+  input_queue inputs_{*machine_loop_};
+  published_status status_;
   actors::request_endpoint endpoint_{*parts_.requests, parts_.placement.shard};
-  read_access readers_;
+  read_index_service reads_{parts_, env_, endpoint_, inputs_, status_, lifetime_guard_};
+  read_access& readers_ = reads_.readers();
+  actor_loop actors_{env_, parts_.start_actors, status_, inputs_, readers_};
+  commit_proposer commits_{env_, inputs_, status_, actors_};
   state_listeners passive_listeners_;
   routed_transport peer_connections_;
   shard_machine machine_;
-  actor_runner runner_;
 };
 
 }  // namespace crema::cluster

@@ -106,8 +106,8 @@ running_actors hosted_shard::start_actors(storage::store& on, std::function<void
   runtime.seed = parts_.env->random();
   auto given = parts_.shard;
   given.on_failure = std::move(on_failure);
-  given.confirm_leadership = std::bind_front(&shard_host::confirm_leadership, &host_);
-  given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
+  given.confirm_leadership = std::bind_front(&commit_proposer::confirm_leadership, &host_.commits());
+  given.unpurged_node = [this](std::uint64_t purge) { return host_.published().unpurged_node(purge); };
   if (!host_.is_confirmed()) given.on_confirmed = [this] { host_.confirm(); };
   const auto& store = parts_.store;
   const auto learns = store.log.flush_in_background ? storage::filter_loading::in_background : storage::filter_loading::at_opening;
@@ -199,7 +199,7 @@ node_faults::parts hosted_shard::fault_dependencies_of() {
       .time = *parts_.shard.time,
       .node = parts_.cluster.node,
       .enabled = parts_.runtime.faults_enabled,
-      .nodes = [this] { return host_.nodes(); },
+      .nodes = [this] { return host_.published().nodes(); },
       .inject_connection_fault = [this](const std::string& to, const connection_fault& fault) { host_.inject_connection_fault(to, fault); },
       .pause = std::bind_front(&environment::pause, parts_.env),
       .step_down = [this] { host_.step_down(); },

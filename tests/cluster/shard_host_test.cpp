@@ -196,7 +196,7 @@ class three_nodes {
     storage::append_change(changes, {table::state, key, value});
     REQUIRE(eventually([&] {
       try {
-        at(node.empty() ? leader() : node).commit(changes);
+        at(node.empty() ? leader() : node).commits().commit(changes);
         return true;
       } catch (const storage::storage_error&) { return false; }  // leadership has just moved
     }));
@@ -279,7 +279,7 @@ struct lone_leader {
   void commit(const std::string& changes) {
     REQUIRE(eventually([&] {
       try {
-        node.host.commit(changes);
+        node.host.commits().commit(changes);
         return true;
       } catch (const storage::storage_error&) { return false; }  // its leadership is just beginning
     }));
@@ -432,7 +432,7 @@ TEST_CASE("a temporarily isolated leader stays leader if no other node was elect
   t.cut_off(leader, true);
   auto confirmed = std::async(std::launch::async, [&] {
     const auto woken = std::make_shared<std::counting_semaphore<>>(0);
-    while (!t.at(leader).confirm_leadership([woken] { woken->release(); })) woken->acquire();
+    while (!t.at(leader).commits().confirm_leadership([woken] { woken->release(); })) woken->acquire();
   });
   std::promise<bool> rejected;
   t.at(leader).await_linearizable([&](const std::optional<rejection>& why) { rejected.set_value(why.has_value()); });
@@ -460,7 +460,7 @@ TEST_CASE("a node that joined later is removed after a long silence, and an init
   const std::string leader = t.leader(), founder = leader == "n3" ? "n2" : "n3";
   t.stop(founder);
   t.stop("n4");
-  CHECK(eventually([&] { return t.at(leader).nodes() == std::vector<std::string>{"n1", "n2", "n3", "n5"}; }));
+  CHECK(eventually([&] { return t.at(leader).published().nodes() == std::vector<std::string>{"n1", "n2", "n3", "n5"}; }));
 }
 
 TEST_CASE("the status names the nodes that came back with empty disks, and does not count them as voters") {
@@ -488,7 +488,7 @@ TEST_CASE("a silent node is removed although leadership keeps moving") {
       moves_at = now + std::chrono::milliseconds(700);  // sooner than remove_after
       t.change(t.follower(), node_change::lead);
     }
-    return t.at("n3").nodes() == std::vector<std::string>{"n1", "n2", "n3"};
+    return t.at("n3").published().nodes() == std::vector<std::string>{"n1", "n2", "n3"};
   }));
 }
 

@@ -35,7 +35,7 @@ void cluster_backup::start(simulated_cluster::machine& m, const std::filesystem:
                       [&node, shard] { return node.is_confirmed_leader(shard); }});
   const auto timeline = [&node, count] {
     for (shard_id shard = 0; shard < count; ++shard)
-      if (!node.host(shard).has_cluster()) return std::string();
+      if (!node.host(shard).published().has_cluster()) return std::string();
     return std::string(node.facade().timeline());
   };
   const auto pause = [&life, speed = parts_.clock_speed](std::chrono::milliseconds time, const std::string& /*error*/ = {}) {

@@ -83,7 +83,7 @@ void faulty_cluster::use(machine& m, shard_id shard) {
       const auto value = ++c.written;
       std::string changes;
       storage::append_change(changes, {storage::table::applied, counter_key, storage::number_key(value)});
-      host.commit(changes);  // or the task ends with its exception
+      host.commits().commit(changes);  // or the task ends with its exception
       c.seen = std::max(c.seen, value);
     });
 }

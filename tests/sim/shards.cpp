@@ -425,7 +425,7 @@ class replicated_shards final : public shard_site {
     p.start_actors = [this, &m, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts, const auto& settings) {
       auto& host = m.member->host(settings.place.shard);
       const auto propose = [&m, &host](std::string_view changes) {
-        m.life->start_task([&host, c = std::string(changes)] { host.commit(c); });
+        m.life->start_task([&host, c = std::string(changes)] { host.commits().commit(c); });
       };
       if (broken_ == shards_canary::send_before_durable) state = std::make_shared<store_ahead_of_majority>(*state, propose);
       if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*state, shards_);

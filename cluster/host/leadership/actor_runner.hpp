@@ -3,7 +3,7 @@
 //   node leads ──▶ actors start ──▶ actors are ready ──▶ forwarder sends them commands
 //   node stops leading ──▶ forwarder stops sending ──▶ actors finish their commands ──▶ actors stop
 //
-// shard_host calls step() in a separate event loop, because starting and stopping actors waits for commits, and the loop that runs Raft
+// actor_loop calls step() in a separate event loop, because starting and stopping actors waits for commits, and the loop that runs Raft
 // must not block.
 #pragma once
 
