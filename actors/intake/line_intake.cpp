@@ -8,13 +8,13 @@ namespace crema::actors {
 
 namespace {
 
-rejection node_is_stopping() { return rejection::stopped("The node is stopping."); }
+rejection shard_is_stopping() { return rejection::stopped("The node is stopping."); }
 
 }  // namespace
 
 result<std::vector<line_checksum>> line_intake::imported_within(line_range lines) {
   const auto running = requests_.enter();
-  if (!running) return node_is_stopping();
+  if (!running) return shard_is_stopping();
   try {
     return storage::imported_lines::within(*shared_.store.read(), lines);
   } catch (const storage::storage_error& e) { return rejection::failed(e.what()); }
@@ -22,12 +22,12 @@ result<std::vector<line_checksum>> line_intake::imported_within(line_range lines
 
 result<delivery_ptr> line_intake::prepare(command_request request) {
   const auto running = requests_.enter();
-  return running ? requests_.prepare(std::move(request)) : node_is_stopping();
+  return running ? requests_.prepare(std::move(request)) : shard_is_stopping();
 }
 
 void line_intake::send(delivery_ptr line, milliseconds time_limit, response_handler on_answer) {
   const auto running = requests_.enter();
-  if (!running) return on_answer({node_is_stopping(), {}, false});
+  if (!running) return on_answer({shard_is_stopping(), {}, false});
   auto respond = requests_.after_copying(line->to.context, std::move(on_answer), time_limit);
   requests_.submit(std::move(line), time_limit, std::move(respond));
 }

@@ -4,7 +4,7 @@
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/openapi/openapi_parts.hpp"
+#include "http/openapi/report_schema.hpp"
 #include "modules/kafka/listener.hpp"
 
 namespace crema::kafka {
@@ -41,33 +41,54 @@ std::optional<std::string> unreachable_address(const config::values& v) {
   return setting + " is " + address + ", to which no client can connect: set kafka.advertise to the HOST:PORT that clients use";
 }
 
+struct listener_report {
+  static constexpr std::string_view schema_name = "kafkaListener";
+
+  struct topic {
+    std::string name{};
+    std::uint64_t partitions = 0;
+
+    static void fields(auto&& f, auto&... r) {
+      f("name", reports::first, r.name...);
+      f("partitions", reports::first, r.partitions...);
+    }
+  };
+
+  std::string address{}, node{};
+  std::vector<std::uint64_t> leads{};
+  std::vector<topic> topics{};
+
+  static void fields(auto&& f, auto&... r) {
+    f("address", reports::about("The address that Kafka clients connect to. Empty if kafka.listen is not set."), r.address...);
+    f("node", reports::about("The node's name in the cluster. Empty for a standalone node."), r.node...);
+    f("leads", reports::about("The shards that this node leads."), r.leads...);
+    f("topics", reports::first, r.topics...);
+  }
+};
+
 // Handles GET /actuator/kafka. Nodes also request it from each other, to build Kafka's Metadata response (requests.cpp).
 http::action describe_listener(const http::site& s, const http::call_ptr&) {
-  nlohmann::json report{{"address", ""}, {"node", ""}, {"leads", nlohmann::json::array()}, {"topics", nlohmann::json::array()}};
-  if (s.facade.others() != nullptr) report["node"] = s.facade.shard(0).cluster_status().at("node");
+  listener_report report;
+  if (s.facade.others() != nullptr) report.node = s.facade.shard(0).cluster_status().at("node");
   if (s.topics != nullptr) {
     const auto system = s.topics->topics().find(s.facade.system().name)->system;
-    report["address"] = s.topics->listener_address();
-    report["leads"] = s.topics->systems()[system].led_shards();
+    report.address = s.topics->listener_address();
+    for (const auto shard : s.topics->systems()[system].led_shards()) report.leads.push_back(shard);
     for (const auto& t : s.topics->topics().all())
-      if (t.system == system) report["topics"].push_back({{"name", t.name}, {"partitions", t.partitions()}});
+      if (t.system == system) report.topics.push_back({t.name, t.partitions()});
   }
-  return http::json_document(report);
+  return http::json_document(reports::write(report));
 }
 
 class kafka_api final : public http::api_extension {
  public:
   void add_paths(std::vector<http::fixed_path>& paths) const override {
-    paths.push_back({"/actuator/kafka", http::path_trait::is_operation, http::read_only, describe_listener,
-                     "This node's Kafka address and topics", "kafkaListener"});
-  }
-  void describe(nlohmann::json& document) const override {
-    using http::openapi::described, http::openapi::list_of, http::openapi::number, http::openapi::object, http::openapi::text;
-    document["components"]["schemas"]["kafkaListener"] =
-        object({{"address", described(text, "The address that Kafka clients connect to. Empty if kafka.listen is not set.")},
-                {"node", described(text, "The node's name in the cluster. Empty for a standalone node.")},
-                {"leads", described(list_of(number), "The shards that this node leads.")},
-                {"topics", list_of(object({{"name", text}, {"partitions", number}}))}});
+    paths.push_back({"/actuator/kafka",
+                     http::path_trait::is_operation,
+                     http::read_only,
+                     describe_listener,
+                     "This node's Kafka address and topics",
+                     {http::openapi::schema_of_report<listener_report>}});
   }
 };
 

@@ -51,7 +51,7 @@ void erase_secret_and_request_purge(store& s) {
 
 bool purge(store& s) {
   for (int i = 0; i < 5; ++i)
-    if (continue_purge(s)) return true;
+    if (recovery::continue_purge(s)) return true;
   return false;
 }
 

@@ -10,6 +10,7 @@
 
 namespace crema::backup_copy_test {
 
+using namespace recovery;
 using namespace small;
 using crema::tests::temporary_directory;
 namespace fs = std::filesystem;

@@ -10,6 +10,7 @@
 
 namespace crema::group_offsets_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

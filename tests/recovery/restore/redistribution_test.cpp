@@ -9,6 +9,7 @@
 
 namespace crema::redistribution_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

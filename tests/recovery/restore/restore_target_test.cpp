@@ -6,6 +6,7 @@
 
 namespace crema::restore_target_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

@@ -8,6 +8,7 @@
 
 namespace crema::whole_transactions_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

@@ -13,6 +13,7 @@
 
 namespace crema::maintenance_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

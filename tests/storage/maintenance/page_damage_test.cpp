@@ -11,6 +11,7 @@
 
 namespace crema::page_damage_test {
 
+using namespace recovery;
 using namespace small;
 using crema::tests::temporary_directory;
 

@@ -9,6 +9,7 @@
 
 namespace crema::shard_set_test {
 
+using namespace recovery;
 using namespace small;
 using Catch::Contains;
 namespace fs = std::filesystem;

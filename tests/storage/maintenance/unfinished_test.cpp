@@ -8,6 +8,7 @@
 
 namespace crema::unfinished_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

@@ -9,6 +9,7 @@
 
 namespace crema::open_items_test {
 
+using namespace recovery;
 using namespace small;
 
 namespace {

@@ -17,6 +17,7 @@ namespace crema::generated {
 
 namespace {
 
+using namespace crema::recovery;
 using namespace crema::storage;
 
 // An aggregate with one event. Some also have a message, a timer, a dead letter and a stored response, all with the same fields.

@@ -117,7 +117,7 @@ TEST_CASE("schema: given a context that gains a placement, then several shards r
   const auto in_three = [](const data_source& from, const system_declaration& system) {
     std::vector<std::unique_ptr<store>> three;
     while (three.size() < 3) three.push_back(make_memory_store());
-    restore(from, data_target(three), system, 2, {});
+    recovery::restore(from, data_target(three), system, 2, {});
     return three;
   };
   const auto spread = in_three(*one, the_system());
@@ -226,7 +226,7 @@ TEST_CASE("schema: given a personal field that was removed, when a person is for
   changed.views.clear();
 
   const auto restored = make_memory_store();
-  restore(*disk, *restored, changed, 2, {}, progress_to_stderr);
+  recovery::restore(*disk, *restored, changed, 2, {}, progress_to_stderr);
   crema::testing::forget_offline(*restored, changed, {"cup/1"});
   for (const auto& [key, bytes] : by_record(*restored)) CHECK_THAT(bytes, !Contains("a secret"));
 }
