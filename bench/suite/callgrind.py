@@ -20,7 +20,7 @@ JOURNAL, FLUSH, PEERS, REST = "journal thread", "flush", "Raft and peers", "the 
 TIMERS = "timers"  # not a stage: they fire by the second, so their cost depends on the speed of the machine
 STAGES = (HTTP, ENTITIES, MESSAGING, VIEWS, JOURNAL, FLUSH, PEERS, REST)
 # A thread belongs to the first stage whose function it has run.
-THREADS = {HTTP: re.compile(r"crema::http::session::"), JOURNAL: re.compile(r"crema::actors::journal::step"),
+THREADS = {HTTP: re.compile(r"crema::http::(session|request_reader)::"), JOURNAL: re.compile(r"crema::actors::journal::step"),
            MESSAGING: re.compile(r"crema::actors::base_actor::resume"),
            TIMERS: re.compile(r"caf::detail::simple_actor_clock::|crema::process::worker_pool::supervise|.*sample_metrics\("),
            PEERS: re.compile(r"crema::cluster::")}

@@ -13,23 +13,24 @@ namespace {
 
 // Returns the id of the refresh function, which must be removed before `host` is destroyed.
 int add_metrics_of(const shard_host& host, telemetry::metrics& m) {
-  return      m.add_refresh([&host, leads = m.make_gauge("crema_cluster_leads", "1 while this node is the leader of the shard"),
-                     term = m.make_gauge("crema_cluster_term", "Current Raft term; increases with each failover"),
-                     applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
-                     load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
-                     nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
-                     rebuilds = m.make_counter("crema_cluster_rebuilds_total",
-                                               "Damaged replicas that this node has set aside, to receive a snapshot from the leader"),
-                     counted = std::uint64_t{0}, up = m.make_gauge("crema_cluster_peers_up", "Peers that this node can reach")]() mutable {
-        auto v = host.view();
-        rebuilds.add(static_cast<double>(v.rebuilds - std::exchange(counted, v.rebuilds)));
-        up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
-        leads.set(v.raft.current_role == role::leader ? 1 : 0);
-        nodes.set(static_cast<double>(v.nodes.size()));
-        term.set(static_cast<double>(v.raft.term));
-        applied.set(static_cast<double>(v.applied));
-        load.set(static_cast<double>(v.reports[v.node].load_permille) / 1000);
-      });
+  return m.add_refresh([&host, leads = m.make_gauge("crema_cluster_leads", "1 while this node is the leader of the shard"),
+                        term = m.make_gauge("crema_cluster_term", "Current Raft term; increases with each failover"),
+                        applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
+                        load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
+                        nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
+                        rebuilds = m.make_counter("crema_cluster_rebuilds_total",
+                                                  "Damaged replicas that this node has set aside, to receive a snapshot from the leader"),
+                        counted = std::uint64_t{0},
+                        up = m.make_gauge("crema_cluster_peers_up", "Peers that this node can reach")]() mutable {
+    auto v = host.view();
+    rebuilds.add(static_cast<double>(v.rebuilds - std::exchange(counted, v.rebuilds)));
+    up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
+    leads.set(v.raft.current_role == role::leader ? 1 : 0);
+    nodes.set(static_cast<double>(v.nodes.size()));
+    term.set(static_cast<double>(v.raft.term));
+    applied.set(static_cast<double>(v.applied));
+    load.set(static_cast<double>(v.reports[v.node].load_permille) / 1000);
+  });
 }
 
 }  // namespace

@@ -27,7 +27,8 @@ struct shard_ports {
   const actors::request_endpoint& requests;
   read_access& readers;
   node_health_monitor& node_health;
-  /// The replica's store passes the actors' commits to this port. commit_proposer implements it by sending each commit to the state machine, which proposes it to Raft.
+  /// The replica's store passes the actors' commits to this port. commit_proposer implements it by sending each commit to the state
+  /// machine, which proposes it to Raft.
   storage::commit_order& commits;
   std::function<void(input::any)> post;  ///< queues an input for a later step; any thread may call it
   storage::waker wake;                   ///< requests a step without an input

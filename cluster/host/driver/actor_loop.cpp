@@ -2,14 +2,21 @@
 
 namespace crema::cluster {
 
-actor_loop::actor_loop(environment& env, const actor_starter& start_actors, const published_status& status, input_queue& inputs, read_access& readers)
-    : env_(env), status_(status), readers_(readers),
-      runner_({.start = [this, &start_actors] {
-                 set_failure({});
-                 return start_actors(readers_.state, [this](const std::string& why) { set_failure(why); });
-               },
+actor_loop::actor_loop(environment& env, const actor_starter& start_actors, const published_status& status, input_queue& inputs,
+                       read_access& readers)
+    : env_(env),
+      status_(status),
+      readers_(readers),
+      runner_({.start =
+                   [this, &start_actors] {
+                     set_failure({});
+                     return start_actors(readers_.state, [this](const std::string& why) { set_failure(why); });
+                   },
                .on_ended = [&inputs](std::uint64_t version) { inputs.post(input::actors_ended{version}); },
-               .on_failure = [&inputs](std::uint64_t version, const std::string& why) { inputs.post(input::actors_failed{version, why}); }}),
+               .on_failure =
+                   [&inputs](std::uint64_t version, const std::string& why) {
+                     inputs.post(input::actors_failed{version, why});
+                   }}),
       loop_(env.make_loop(loop_kind::waiting, [this] { return step(); })) {}
 
 void actor_loop::attach(command_forwarder& forwarder, const node_requests& requests) noexcept {

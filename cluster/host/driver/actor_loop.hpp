@@ -1,4 +1,5 @@
-// Runs a shard's actor_runner in an event loop of its own, because starting and stopping actors waits for commits. It owns the loop, the runner, and the reason why the actors have stopped by themselves.
+// Runs a shard's actor_runner in an event loop of its own, because starting and stopping actors waits for commits. It owns the loop, the
+// runner, and the reason why the actors have stopped by themselves.
 //
 // Any thread may call wake() and term(). The thread that starts and stops the host calls the other methods.
 #pragma once
@@ -25,7 +26,8 @@ using actor_starter = std::function<running_actors(storage::store&, std::functio
 class actor_loop {
  public:
   /// The arguments must outlive the loop.
-  actor_loop(environment& env, const actor_starter& start_actors, const published_status& status, input_queue& inputs, read_access& readers);
+  actor_loop(environment& env, const actor_starter& start_actors, const published_status& status, input_queue& inputs,
+             read_access& readers);
 
   /// Sets the parts of the facade that must know when the actors start and stop. Call this before the first wake().
   void attach(command_forwarder& forwarder, const node_requests& requests) noexcept;

@@ -25,8 +25,8 @@ void commit_proposer::commit(std::string_view changes) {
 bool commit_proposer::try_commit(std::string_view changes, const storage::waker& wake) {
   const auto propose = [&](std::function<void(progress)> end) {
     inputs_.post(input::proposal{std::string(changes), actors_.term(), [end = std::move(end)](proposal_result r) {
-                           end(r == proposal_result::committed ? progress::succeeded : progress::failed);
-                         }});
+                                   end(r == proposal_result::committed ? progress::succeeded : progress::failed);
+                                 }});
   };
   return poll_request(propose, wake);
 }
@@ -36,8 +36,8 @@ bool commit_proposer::confirm_leadership(const storage::waker& wake) {
   if (request_ == progress::none && status_.leads_alone()) return true;
   const auto ask = [this](std::function<void(progress)> end) {
     inputs_.post(input::leadership_check{actors_.term(), [end = std::move(end)](std::optional<bool> leads) {
-                                   end(!leads ? progress::none : *leads ? progress::succeeded : progress::failed);
-                                 }});
+                                           end(!leads ? progress::none : *leads ? progress::succeeded : progress::failed);
+                                         }});
   };
   return poll_request(ask, wake);
 }

@@ -1,4 +1,5 @@
-// Owns the copy of the status that a shard's state machine has published last, so that other threads can read the status without waiting for the machine. The machine's loop calls update(), and any thread may call the other methods.
+// Owns the copy of the status that a shard's state machine has published last, so that other threads can read the status without waiting
+// for the machine. The machine's loop calls update(), and any thread may call the other methods.
 #pragma once
 
 #include <atomic>

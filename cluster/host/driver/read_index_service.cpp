@@ -8,8 +8,14 @@
 
 namespace crema::cluster {
 
-read_index_service::read_index_service(const host_settings& settings, environment& env, const actors::request_endpoint& endpoint, input_queue& inputs, const published_status& status, const process::lifetime_guard& guard)
-    : shard_(settings.placement.shard), env_(env), endpoint_(endpoint), inputs_(inputs), status_(status), lifetime_guard_(guard),
+read_index_service::read_index_service(const host_settings& settings, environment& env, const actors::request_endpoint& endpoint,
+                                       input_queue& inputs, const published_status& status, const process::lifetime_guard& guard)
+    : shard_(settings.placement.shard),
+      env_(env),
+      endpoint_(endpoint),
+      inputs_(inputs),
+      status_(status),
+      lifetime_guard_(guard),
       readers_(settings.seed, std::bind_front(&read_index_service::ask_leader, this), settings.is_one_of_several) {}
 
 // After the node has started, reads also wait until the other shards have confirmed that this shard's data were not reverted to an older
@@ -41,12 +47,11 @@ void read_index_service::confirm() {
 }
 
 actors::request_handle read_index_service::ask_leader(std::uint64_t request_id) {
-  return endpoint_.request(shard_, read_index_request{request_id}, "a linearizable read",
-                           [this, request_id](const read_index_response& r) {
-                             if (!readers_.unconfirmed.is_confirmed()) confirm();
-                             readers_.reads.answer(request_id, r.index);
-                             readers_.reads.advance(env_.now());
-                           });
+  return endpoint_.request(shard_, read_index_request{request_id}, "a linearizable read", [this, request_id](const read_index_response& r) {
+    if (!readers_.unconfirmed.is_confirmed()) confirm();
+    readers_.reads.answer(request_id, r.index);
+    readers_.reads.advance(env_.now());
+  });
 }
 
 // Answers a request for a read index directly if this leader holds the lease. Otherwise the request goes to the state machine, which asks a

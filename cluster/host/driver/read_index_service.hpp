@@ -1,4 +1,6 @@
-// Serves the linearizable reads of a shard without waiting for its state machine, where that is possible (ADR 138). It asks the leader for read indexes, and on the leader it answers these requests from the lease. It owns the read_access that the readers share with the machine.
+// Serves the linearizable reads of a shard without waiting for its state machine, where that is possible (ADR 138). It asks the leader for
+// read indexes, and on the leader it answers these requests from the lease. It owns the read_access that the readers share with the
+// machine.
 //
 // Thread-safe. Its methods run on the readers' threads and on the transport thread.
 #pragma once
@@ -22,7 +24,8 @@ inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 class read_index_service {
  public:
   /// `guard` must be closed before this object is destroyed.
-  read_index_service(const host_settings& settings, environment& env, const actors::request_endpoint& endpoint, input_queue& inputs, const published_status& status, const process::lifetime_guard& guard);
+  read_index_service(const host_settings& settings, environment& env, const actors::request_endpoint& endpoint, input_queue& inputs,
+                     const published_status& status, const process::lifetime_guard& guard);
 
   read_access& readers() noexcept { return readers_; }
   /// Calls `resume` once the local state includes every acknowledged change. A node without a replica waits until its shard metadata are
