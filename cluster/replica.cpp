@@ -210,8 +210,8 @@ replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(pa
 
 replica::~replica() {
   if (store_ && is_alone() && applied_ == last_) store_->leave_log();
-  end_retention();
-  for (const auto& [index, p] : proposals_) p.done(proposal_result::unknown);
+  retention_.end();
+  proposals_.end_all();
 }
 
 void replica::tick() {
@@ -227,38 +227,13 @@ void replica::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) {
 void replica::pass_tick() {
   ticks_since_commit_ = consensus_->status().current_role == role::leader ? ticks_since_commit_ + 1 : 0;
   if (is_damaged())
-    retain_after(applied_);
-  else if (retention_)
-    age_retention();
-}
-
-// The retained log is limited by the size of the state, because beyond that size, sending a new copy is cheaper than sending the log.
-void replica::retain_after(std::uint64_t index) {
-  segments_->retain_after(place_.stream, index, fs::file_size(parts_.directory / storage::data_file_name) * segments_->streams().size());
-  if (!retention_) retention_.emplace();
-}
-
-// Log entries are retained for the receiver of a snapshot. This function decides when they may be trimmed again. The receiver gets as much
-// time to install the snapshot as it took to copy and send the snapshot. The entries are released earlier if all members have caught up,
-// because retained entries delay the removal of erased data from disk.
-void replica::age_retention() {
-  constexpr std::uint64_t election_timeouts_min = 120;
-  auto& r = *retention_;
-  if (copy_ || !r.receivers.empty()) {
-    ++r.busy_ticks;
-    r.quiet_ticks = 0;
-  }
-  const bool is_over = ++r.quiet_ticks > std::max(r.busy_ticks, election_timeouts_min * parts_.consensus.election_ticks);
-  const auto status = consensus_->status();
-  if (is_over || status.current_role != role::leader || (status.is_replicated && !copy_)) end_retention();
-}
-
-void replica::end_retention() {
-  if (std::exchange(retention_, {})) segments_->end_retention(place_.stream);
+    retention_.retain_after(*segments_, place_.stream, applied_);
+  else if (retention_.is_active())
+    retention_.age(copy_ != nullptr, consensus_->status());
 }
 
 void replica::report_snapshot(replica_id to, bool arrived) {
-  if (retention_) retention_->receivers.erase(to);
+  retention_.on_transfer_ended(to);
   consensus_->report_snapshot(to, arrived);
 }
 
@@ -288,7 +263,7 @@ void replica::advance() {
       for (auto& m : done.messages) send(std::move(m));
     }
   }
-  end_proposals();
+  proposals_.end_lost(consensus_->status());
 }
 
 bool replica::awaits_disk() { return !waiting_.empty() && !log_.is_durable(appended_, parts_.on_durable); }
@@ -325,7 +300,7 @@ void replica::begin(work w) {
 
 void replica::send(message m) {
   const bool offers = m.snapshot != 0;
-  if (offers && retention_) retention_->receivers.insert(m.to);
+  if (offers) retention_.on_transfer_begun(m.to);
   parts_.send({std::move(m), offers ? offered_state() : fs::path()});
 }
 
@@ -350,9 +325,7 @@ void replica::apply(const entry& e) {
   apply_to_state(e);
   ticks_since_commit_ = 0;
   parts_.on_applied(e.payload);
-  // If another leader's entry has this index, the proposal was not committed.
-  if (auto mine = proposals_.extract(e.index); !mine.empty())
-    mine.mapped().done(mine.mapped().term == e.term ? proposal_result::committed : proposal_result::rejected);
+  proposals_.on_applied(e);
 }
 
 // Makes a received copy this replica's own, by writing the replica's log position and id into it. Returns the cluster id in the copy.
@@ -386,7 +359,7 @@ void replica::replace_state(const fs::path& copy, const storage::state_position&
 }
 
 void replica::close_state() {
-  end_retention();
+  retention_.end();
   copy_.reset();
   offered_.reset();
   offered_damage_ = copy_damage::none;
@@ -458,7 +431,7 @@ bool replica::repair(const fs::path& copy, std::uint64_t index, const std::funct
 
 void replica::fetch(std::uint64_t from) {
   process::loop_pool::before_blocking();
-  if (retention_) retention_->quiet_ticks = 0;
+  retention_.on_fetch();
   struct enough {};
   std::vector<entry> found;
   std::uint64_t bytes = 0;
@@ -496,7 +469,8 @@ void replica::copy_state(std::uint64_t least) {
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool is_suitable =
       offered_ && offered_->index >= least && offered_->configuration == row_.configuration && log_continues_from(offered_->index + 1);
-  retain_after(is_suitable ? offered_->index : applied_);  // otherwise, under load, the log would be trimmed before the copy arrives
+  // Under load, the log would otherwise be trimmed before the copy arrives.
+  retention_.retain_after(*segments_, place_.stream, is_suitable ? offered_->index : applied_);
   if (is_suitable) return consensus_->supply({*offered_, {}});
   offered_.reset();
   copy_ = std::make_unique<state_copy>();
@@ -553,20 +527,9 @@ void replica::propose(std::string_view changes, std::function<void(proposal_resu
   const auto term = consensus_->status().term;
   const bool is_old = decided_in != 0 && decided_in != term;
   if (const auto index = is_old ? std::nullopt : consensus_->propose(changes))
-    proposals_.insert_or_assign(*index, proposal{term, std::move(done)});
+    proposals_.add(*index, term, std::move(done));
   else
     done(proposal_result::rejected);
-}
-
-void replica::end_proposals() {
-  const auto now = consensus_->status();
-  std::vector<proposal> over;
-  for (auto p = proposals_.begin(); p != proposals_.end();) {
-    const bool is_pending = now.current_role == role::leader && p->second.term == now.term;
-    if (!is_pending) over.push_back(std::move(p->second));
-    p = is_pending ? std::next(p) : proposals_.erase(p);
-  }
-  for (const auto& p : over) p.done(proposal_result::unknown);
 }
 
 bool replica::is_ready_to_lead() const {

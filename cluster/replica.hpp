@@ -19,10 +19,8 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -31,6 +29,8 @@
 #include <crema/time.hpp>
 #include "cluster/byte_layout.hpp"
 #include "cluster/consensus.hpp"
+#include "cluster/log_retention.hpp"
+#include "cluster/open_proposals.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 
 namespace crema::cluster {
@@ -71,12 +71,6 @@ struct outgoing {
   /// If the message offers a snapshot: the directory with the copy of the state, which must reach the receiver before the message. It is
   /// valid until the next copy is made.
   std::filesystem::path state;
-};
-
-enum class proposal_result : std::uint8_t {
-  committed,
-  rejected,  ///< this replica was not the leader, so the entry will never be committed
-  unknown,   ///< leadership was lost before a majority answered, so the entry may or may not be committed
 };
 
 enum class repair_result : std::uint8_t {
@@ -200,10 +194,6 @@ class replica {
   const storage::store& state() const noexcept { return *store_; }
 
  private:
-  struct proposal {
-    std::uint64_t term = 0;
-    std::function<void(proposal_result)> done;
-  };
   struct waiting {
     std::uint64_t number = 0;
     std::vector<message> messages;
@@ -242,18 +232,8 @@ class replica {
   bool withholds_snapshots() const;
   bool offer_copy();
   bool log_continues_from(std::uint64_t index) const;
-  // Keeps the log entries after `index` from being trimmed. The receiver of a snapshot needs them to catch up, and a damaged replica needs
-  // them after its own repair.
-  void retain_after(std::uint64_t index);
-  struct retention {
-    std::set<replica_id> receivers;  // the replicas to which a snapshot is being transferred
-    std::uint64_t busy_ticks, quiet_ticks;
-  };
   void pass_tick();
-  void age_retention();
-  void end_retention();
   bool is_copy_of(const std::filesystem::path& state, std::uint64_t index) const;
-  void end_proposals();
 
   const replica_dependencies parts_;
   storage::shared_log& log_ = *parts_.storage.node_log;
@@ -264,13 +244,13 @@ class replica {
   replica_row row_;
   replica_identity identity_;
   ballot last_ballot_;
-  std::uint64_t ticks_since_commit_ = 0;         // counted only while this replica leads
-  std::uint64_t applied_ = 0, last_ = 0;         // the index of the last applied entry, and of the last entry in the log
-  std::uint64_t last_membership_change_ = 0;     // the index of the latest membership change in the log
-  std::map<std::uint64_t, proposal> proposals_;  // the open proposals, by log index
-  std::vector<waiting> waiting_;                 // work and messages that wait for the next log sync
-  std::filesystem::path received_;               // the directory of the copy that came with the latest snapshot offer
-  std::optional<retention> retention_;
+  std::uint64_t ticks_since_commit_ = 0;      // counted only while this replica leads
+  std::uint64_t applied_ = 0, last_ = 0;      // the index of the last applied entry, and of the last entry in the log
+  std::uint64_t last_membership_change_ = 0;  // the index of the latest membership change in the log
+  open_proposals proposals_;
+  std::vector<waiting> waiting_;    // work and messages that wait for the next log sync
+  std::filesystem::path received_;  // the directory of the copy that came with the latest snapshot offer
+  log_retention retention_{parts_.directory, parts_.consensus.election_ticks};
   std::unique_ptr<state_copy> copy_;
   std::optional<snapshot_metadata> offered_;  // describes the copy in offered_state()
   copy_damage offered_damage_ = copy_damage::none;

@@ -222,6 +222,7 @@ crema_nightly("simulation: each probe of the kernel is reached" crema-sim --prob
 crema_nightly("model: the commit protocol of transactions" ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
 
 add_test(NAME "layering: every include is allowed" COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/layering_test.py)
+add_test(NAME "classes: none has more than 45 methods" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/class_size_test.py)
 add_test(NAME "links: every file that is named exists" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/links_test.py)
 # The program uses jemalloc, so it must not call any function of the C library's allocator.
 if(NOT CREMA_SANITIZE)
@@ -232,7 +233,7 @@ endif()
 crema_tests(app/cli LINKS app_cli app_drill app_new Boost::headers)
 crema_tests(app/launch LINKS app_launch behaviors_cafeteria)
 add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/mutants/mutants_test.py)
-set_tests_properties("layering: every include is allowed" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)
+set_tests_properties("layering: every include is allowed" "classes: none has more than 45 methods" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)
 
 # Tests of the real binary over HTTP, with kills and restarts. pytest finds it in CREMA_BIN. name: the folder, "tools" or "tools:hotel".
 # These suites mostly wait, so they start first and run in parallel with all other tests. The longest start first.

@@ -37,7 +37,7 @@ build_packages=(
 "$here/find-rust.sh" >/dev/null 2>&1 || build_packages+=('cargo-web|cargo-1.85|cargo')
 # Node.js builds the browser pages. A nodejs package from another source includes npm, and conflicts with Debian's npm package.
 command -v npm >/dev/null || build_packages+=(nodejs npm)
-test_packages=(git python3 python3-pytest python3-pytest-timeout python3-requests python3-networkx)
+test_packages=(git python3 python3-pytest python3-pytest-timeout python3-requests python3-networkx universal-ctags)
 lint_packages=(git python3 python3-venv clang-tidy clang-format)
 rust_dir=$("$here/find-rust.sh" 2>/dev/null) && [[ -x $rust_dir/rustfmt && -x $rust_dir/cargo-clippy ]] ||
   lint_packages+=('rustfmt-web|rustfmt-1.85|rustfmt' 'rust-web-clippy|rust-1.85-clippy|rust-clippy')

@@ -39,12 +39,9 @@ attempt_runner::attempt_runner(entity_context& entity, delivery_ptr& d, decision
       decision_(decision),
       attempt_(describe_command(), look_at_aggregate(open, queue)),
       references_(*shared_.references, &shared_.transactions.copies(), this),
-      searches_(decision ? decision->searches.get() : nullptr) {
+      searches_(decision ? decision->searches.get() : nullptr),
+      transaction_(entity, d, decision) {
   if (searches_ != nullptr) searches_->pending = {};
-}
-
-attempt_runner::~attempt_runner() {
-  if (begun_) shared_.transactions.abort(*begun_);
 }
 
 // A named timer may not overlap, because an intent may cancel it. A change of reference data locks its row in all shards anyway.
@@ -110,8 +107,9 @@ attempt_runner::next attempt_runner::perform(effect what) {
     case effect::prepare_own_steps: return prepare_own_steps();
     case effect::ask: return is_searching() ? await_searches() : ask();
     case effect::invalidate_copies:
-      return ask_rounds(e_, *d_, ensure_decision()).invalidate_copies(row_name_of(e_.declaration(), e_.self())) ? progress::awaits_replies
-                                                                                                                : progress::outdated;
+      return ask_rounds(e_, *d_, transaction_.ensure_decision()).invalidate_copies(row_name_of(e_.declaration(), e_.self()))
+                 ? progress::awaits_replies
+                 : progress::outdated;
     case effect::prepare: ask_rounds(e_, *d_, *decision_).prepare(decided() && !decision_->rejected); return progress::awaits_replies;
     case effect::validate:
       if (!lock_last_step()) return progress::outdated;
@@ -211,7 +209,7 @@ bool attempt_runner::past_runs_hold(const aggregate_state& state, const value& c
 
 attempt_runner::progress attempt_runner::refute() {
   kernel::reach(kernel::probe::overlap_refuted);
-  own()->note(kernel::setback::refuted_overlap);
+  transaction_.get()->note(kernel::setback::refuted_overlap);
   return progress::given_up;
 }
 
@@ -259,14 +257,14 @@ std::optional<attempt_runner::effect> attempt_runner::conflict_with_readers(cons
   const kernel::state_change change{before, rules.state_after(before, o.events.size(), after)};
   std::vector<transaction_ptr> blockers;
   if (attempt_.seen().has_readers)
-    for (const auto& read : transactions.with([&](kernel::protocol&) { return lock_table::readers_of(*e_.lock, own()); }))
+    for (const auto& read : transactions.with([&](kernel::protocol&) { return lock_table::readers_of(*e_.lock, transaction_.get()); }))
       if (!holds_on(*read, change.after, rules)) blockers.push_back(read->owner);
   if (!blockers.empty()) return attempt_.on_conflict(lock_reason::readers, std::move(blockers));
   if (!transactions.has_locked_ranges(rules.context().index)) return std::nullopt;
   blockers = transactions.with(
-      [&, subject = e_.self()](kernel::protocol& shard) { return shard.locks.ranges.searchers_of(subject, change, own()); });
+      [&, subject = e_.self()](kernel::protocol& shard) { return shard.locks.ranges.searchers_of(subject, change, transaction_.get()); });
   if (blockers.empty()) return std::nullopt;
-  if (!e_.is_batching() && !attempt_.seen().has_others) announce(kernel::announcement::kind::step, change);
+  if (!e_.is_batching() && !attempt_.seen().has_others) transaction_.announce(kernel::announcement::kind::step, change);
   return attempt_.on_conflict(lock_reason::locked_range, std::move(blockers));
 }
 
@@ -276,11 +274,11 @@ attempt_runner::next attempt_runner::lock_lookups() {
   const bool changes_row = is == verdict::steps && is_looked_up(e_.declaration()) && !decided()->events.empty();
   // Folded first, because the watchdog could not end the transaction if the application's code did not return.
   if (changes_row && !next_) next_ = e_.steps().folded(e_.state.fields, decided()->events);
-  if (is == verdict::asks || changes_row || !checks_.empty()) ensure_transaction();
+  if (is == verdict::asks || changes_row || !checks_.empty()) transaction_.ensure_begun();
   const bool is_shrinking = decision_ && decision_->is_shrinking();
   auto found = shared_.transactions.with([&](kernel::protocol& shard) -> kernel::copy_locks::lookup_result {
-    if (is_shrinking && !kernel::copy_locks::holds(*own(), references_.reads())) return {false, {decision_->transaction}};
-    return shard.copies.lock(own(), references_.reads());
+    if (is_shrinking && !kernel::copy_locks::holds(*transaction_.get(), references_.reads())) return {false, {decision_->transaction}};
+    return shard.copies.lock(transaction_.get(), references_.reads());
   });
   if (found.blockers.empty()) return found.is_outdated ? next(progress::outdated) : attempt_.on_done();
   const auto is_down = [&](const transaction_ptr& t) { return t->is_stand_in() && shared_.partners->network().is_down(t->id.shard); };
@@ -327,7 +325,7 @@ attempt_runner::next attempt_runner::lock_answer() {
     return kept->path->last.context == e_.lock->subject.context && kept->path->last.aggregate == e_.identity.id;
   };
   if (!decided() && attempt_.seen().has_own &&
-      shared_.transactions.with([&](kernel::protocol&) { return std::ranges::any_of(own()->provisional_decisions, is_here); }))
+      shared_.transactions.with([&](kernel::protocol&) { return std::ranges::any_of(transaction_.get()->provisional_decisions, is_here); }))
     return refute();
   auto read = std::make_shared<const kernel::read_lock>(read_of_result());
   if (!shared_.transactions.with(
@@ -338,24 +336,24 @@ attempt_runner::next attempt_runner::lock_answer() {
 
 attempt_runner::next attempt_runner::invalidate_row() {
   // A coordinator keeps the row invalid while it waits, so its transaction must outlive this attempt.
-  if (!d_->is<delivery::ask>()) ensure_decision();
+  if (!d_->is<delivery::ask>()) transaction_.ensure_decision();
   const auto& context = e_.declaration();
   auto readers = shared_.transactions.with([&, row = row_name_of(context, e_.self())](kernel::protocol& shard) {
-    return shard.copies.invalidate(*own(), shard.transactions.here(), context.index, row);
+    return shard.copies.invalidate(*transaction_.get(), shard.transactions.here(), context.index, row);
   });
   return readers.empty() ? attempt_.on_done() : attempt_.on_conflict(lock_reason::reference_row, std::move(readers));
 }
 
 attempt_runner::next attempt_runner::check_predecessors() {
-  auto open = shared_.transactions.with([&](kernel::protocol&) { return kernel::coordinator::open_predecessors(*own()); });
-  if (own()->has_setback()) return progress::given_up;
+  auto open = shared_.transactions.with([&](kernel::protocol&) { return kernel::coordinator::open_predecessors(*transaction_.get()); });
+  if (transaction_.get()->has_setback()) return progress::given_up;
   return open.empty() ? attempt_.on_done() : attempt_.on_conflict(lock_reason::predecessors, std::move(open));
 }
 
 // The runtime's own asks
 
 attempt_runner::next attempt_runner::prepare_steps(lock_table::preparation how) {
-  switch (tentative().prepare(*own(), how, e_.steps())) {
+  switch (tentative().prepare(*transaction_.get(), how, e_.steps())) {
     case tentative_steps::preparation_result::done: return progress::done;
     case tentative_steps::preparation_result::outdated: return progress::outdated;
     case tentative_steps::preparation_result::refuted: break;
@@ -368,7 +366,7 @@ attempt_runner::next attempt_runner::prepare_steps(lock_table::preparation how) 
 attempt_runner::next attempt_runner::prepare_own_steps() {
   const auto& asked = *d_->payload.as<prepare_step>();
   const auto token = static_cast<std::uint64_t>(asked.token);
-  auto& t = *own();
+  auto& t = *transaction_.get();
   std::optional<value> answer;
   const auto look_up_token = [&](kernel::protocol&) {
     const auto step = std::ranges::find(t.intents, token, [](const auto& i) { return i->token; });
@@ -404,7 +402,9 @@ attempt_runner::next attempt_runner::prepare_own_steps() {
 
 attempt_runner::progress attempt_runner::finish_preparation() {
   const auto& basis = decision_->ended_on;
-  const auto lock_new_lookups = [&](kernel::protocol& shard) { return shard.copies.lock(own(), references_.reads()).is_locked(); };
+  const auto lock_new_lookups = [&](kernel::protocol& shard) {
+    return shard.copies.lock(transaction_.get(), references_.reads()).is_locked();
+  };
   if (!past_runs_hold(basis.state, basis.command, basis.seed) || (references_.was_used() && !shared_.transactions.with(lock_new_lookups)))
     return refute();
   step_recorder(e_).reply(*d_, basis.answer);
@@ -413,38 +413,12 @@ attempt_runner::progress attempt_runner::finish_preparation() {
 
 // Asking and concluding
 
-transaction* attempt_runner::own() const noexcept {
-  return (decision_ ? decision_->transaction : begun_ ? begun_ : d_->transaction()).get();
-}
-
-const transaction_ptr& attempt_runner::ensure_transaction() {
-  if (decision_) return decision_->transaction;
-  if (d_->transaction() || begun_) return begun_ ? begun_ : d_->transaction();
-  if (d_->age.number == 0) d_->age = shared_.transactions.next_age();
-  return begun_ = shared_.transactions.begin(e_.self(), d_->age, e_.watcher());
-}
-
-open_decision& attempt_runner::ensure_decision() {
-  if (decision_) return *decision_;
-  const kernel::decision_id id{std::bit_cast<std::uint64_t>(e_.own_span.span_id), e_.declaration().index, e_.identity.id};
-  if (d_->is<delivery::ask>()) {
-    auto& ask = d_->as<delivery::ask>();
-    ask.has_asked = true;
-    decision_ = std::make_unique<open_decision>(ask.transaction, nullptr, decision_path{id, ask.asker});
-  } else {
-    ensure_transaction();
-    decision_ = std::make_unique<open_decision>(std::move(begun_), &shared_.transactions, decision_path{id, nullptr});
-  }
-  decision_->searches = std::move(own_searches_);
-  return *decision_;
-}
-
 // All asks are validated before the first is sent, so either all of them are sent or none.
 attempt_runner::next attempt_runner::ask() {
   auto receivers = ask_rounds::receivers_of(e_, *decided());
-  auto& c = ensure_decision();
+  auto& c = transaction_.ensure_decision();
   if (e_.declaration().is_referenced && !e_.state.exists() && !std::exchange(c.has_promised, true))
-    announce(kernel::announcement::kind::promise, {{}, {e_.state.fields, 1, 0, {}, false}});
+    transaction_.announce(kernel::announcement::kind::promise, {{}, {e_.state.fields, 1, 0, {}, false}});
   if (!c.unprepared.empty()) c.past_runs.push_back({rule_time_, c.replies.size(), decided()});
   ask_rounds(e_, *d_, c).ask_for_rule(std::move(receivers), std::move(*decided()));
   return progress::awaits_replies;
@@ -453,7 +427,7 @@ attempt_runner::next attempt_runner::ask() {
 attempt_runner::next attempt_runner::conclude() {
   if (d_->is<delivery::ask>()) return conclude_ask();
   if (!decided() || (decision_ && decision_->rejected)) return conclude_rejection();
-  const auto& of = decision_ ? decision_->transaction : begun_;
+  const auto& of = transaction_.to_commit();
   auto* const unlocked = !of && !references_.reads().rows.empty() ? &references_.reads() : nullptr;
   const bool has_unprepared = decision_ && !decision_->unprepared.empty();
   if (const auto needed = has_unprepared ? rebase_tentative_steps() : std::nullopt) return *needed;
@@ -514,9 +488,9 @@ attempt_runner::next attempt_runner::conclude_ask() {
     // the order of the journal already shows this.
     d.causes.push_back({in.shard, e_.state.last_sequence});
   }
-  if (own()->has_announced)
+  if (transaction_.get()->has_announced)
     shared_.transactions.with([&](kernel::protocol& shard) {
-      shard.locks.ranges.withdraw(e_.declaration().index, *own(), std::bit_cast<std::uint64_t>(d.span_id));
+      shard.locks.ranges.withdraw(e_.declaration().index, *transaction_.get(), std::bit_cast<std::uint64_t>(d.span_id));
     });
   if (is_provisional) keep_provisional_decision(answer);
   if (!decided()) return conclude_rejection();
@@ -552,7 +526,7 @@ attempt_runner::next attempt_runner::conclude_rejection() {
     recorder.reject(d_, std::move(why));
   } else if (recorder.record_rejected_transaction(d_, {*decided(), std::move(next_), now_}, std::move(why),
                                                   needs_transaction ? decision_->transaction : nullptr) != step_recorder::status::done) {
-    own()->note(kernel::setback::late_lock);
+    transaction_.get()->note(kernel::setback::late_lock);
     return progress::given_up;
   }
   return progress::done;

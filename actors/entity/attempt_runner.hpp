@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "actors/entity/attempt_transaction.hpp"
 #include "actors/entity/entity_context.hpp"
 #include "actors/transactions/open_decision.hpp"
 #include "actors/transactions/search/step_checks.hpp"
@@ -29,9 +30,6 @@ class attempt_runner final : rule_searches {
   /// for replies, and `queue` has the waiting commands. Both may be null.
   attempt_runner(entity_context& entity, delivery_ptr& d, decision_ptr& decision, const open_decision* open,
                  const kernel::wait_queue* queue);
-  attempt_runner(const attempt_runner&) = delete;
-  attempt_runner& operator=(const attempt_runner&) = delete;
-  ~attempt_runner();
 
   progress run();
   kernel::blocked_attempt blocked();
@@ -82,12 +80,8 @@ class attempt_runner final : rule_searches {
   next check_constraints();
   bool lock_last_step();
   void keep_inputs();
-  bool announce(kernel::announcement::kind is, const kernel::state_change& change);
 
   result<outcome>& decided() noexcept { return decided_->decided; }  // NOLINT(*-unchecked-optional-access): the attempt runs the rule first
-  transaction* own() const noexcept;
-  const transaction_ptr& ensure_transaction();
-  open_decision& ensure_decision();
   given inputs_at(timestamp at, std::size_t replies, const storage::step_seed& seed);
   kernel::read_lock read_of_result();
   tentative_steps tentative() const { return {shared_, shared_.transactions, *e_.lock}; }
@@ -97,12 +91,9 @@ class attempt_runner final : rule_searches {
   delivery_ptr& d_;
   decision_ptr& decision_;
   kernel::attempt attempt_;
-  transaction_ptr begun_;  // a transaction that this attempt has begun, until a decision takes it over
   reference_data::reading references_;
   timestamp now_;
   timestamp rule_time_;  // earlier than now_ if the command has searched in an earlier attempt
-  // The searches belong to the decision. An ask that has no decision keeps them only for this attempt.
-  std::unique_ptr<command_searches> own_searches_;
   command_searches* searches_ = nullptr;
   bool may_search_ = true;                     // false while the rule runs on a state or with replies that are not the present ones
   bool is_suspended_ = false;                  // whether a search has ended a run of the rule
@@ -110,6 +101,8 @@ class attempt_runner final : rule_searches {
   step_checks checks_;
   std::optional<rule_result> decided_;
   value next_;  // the aggregate's fields after the decided events; empty until they are needed
+  // Last, so that an unfinished transaction is aborted before anything else of the attempt is destroyed.
+  attempt_transaction transaction_;
 };
 
 }  // namespace crema::actors

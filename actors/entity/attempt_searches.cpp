@@ -1,5 +1,4 @@
 // How an attempt performs the searches of its rule, and checks the constraints of its step (docs/reference/searches.md).
-#include <bit>
 #include <utility>
 
 #include "actors/entity/ask_rounds.hpp"
@@ -9,19 +8,16 @@ namespace crema::actors {
 
 // Later runs of the rule get the time and the tokens of this run.
 void attempt_runner::keep_inputs() {
-  if (searches_ == nullptr) {
-    auto& owner = decision_ ? decision_->searches : own_searches_;
-    searches_ = (owner = std::make_unique<command_searches>(shared_, shared_.searcher, rule_time_)).get();
-  }
+  if (searches_ == nullptr) searches_ = &transaction_.begin_searches(rule_time_);
   std::tie(searches_->tokens, searches_->tokens_round) = std::pair(references_.tokens(), decision_ ? decision_->replies.size() : 0);
 }
 
 // A coordinator's locks belong to its decision at once, so that the watchdog can release them if the rule does not return.
 const command_searches::search* attempt_runner::advance(shard_search what) {
-  if (may_search_ && !d_->is<delivery::ask>()) ensure_decision();
+  if (may_search_ && !d_->is<delivery::ask>()) transaction_.ensure_decision();
   if (searches_ == nullptr) keep_inputs();
   const bool may_lock = may_search_ && !(decision_ && decision_->is_shrinking());
-  return searches_->advance(std::move(what), decision_ ? decision_->replies.size() : 0, may_lock ? own() : nullptr, *d_);
+  return searches_->advance(std::move(what), decision_ ? decision_->replies.size() : 0, may_lock ? transaction_.get() : nullptr, *d_);
 }
 
 std::optional<std::span<const reference_row>> attempt_runner::find(const context_declaration& context, search_request request) {
@@ -36,10 +32,10 @@ std::optional<std::span<const reference_row>> attempt_runner::find(const context
 
 attempt_runner::next attempt_runner::await_searches() {
   auto& pending = searches_->pending;
-  if (own()->has_setback()) return progress::given_up;
+  if (transaction_.get()->has_setback()) return progress::given_up;
   if (!pending.blockers.empty()) return attempt_.on_conflict(kernel::lock_reason::locked_range, std::move(pending.blockers));
   if (pending.asks.empty()) return progress::outdated;  // the transaction has ended
-  ask_rounds(e_, *d_, ensure_decision()).search();
+  ask_rounds(e_, *d_, transaction_.ensure_decision()).search();
   return progress::awaits_replies;
 }
 
@@ -66,7 +62,8 @@ attempt_runner::next attempt_runner::check_constraints() {
   if (decision_ && decision_->rejected && !decision_->replies.empty()) return attempt_.on_checked(accepted);
   e_.note_stored_data(*d_);
   d_->has_looked_up = true;
-  if (d_->is<delivery::ask>() || (decision_ && !decision_->is_shrinking())) announce(kernel::announcement::kind::step, decided_change());
+  if (d_->is<delivery::ask>() || (decision_ && !decision_->is_shrinking()))
+    transaction_.announce(kernel::announcement::kind::step, decided_change());
 
   std::optional<rejection> why;
   if (!checks_.stray_notice || advance(*checks_.stray_notice) != nullptr)
@@ -90,15 +87,7 @@ attempt_runner::next attempt_runner::check_constraints() {
 bool attempt_runner::lock_last_step() {
   if (!e_.declaration().is_searched || !decided() || decided()->events.empty()) return true;
   keep_inputs();
-  return announce(kernel::announcement::kind::last_step, decided_change());
-}
-
-// An announcement lasts as long as its transaction, which must therefore outlive this attempt.
-bool attempt_runner::announce(kernel::announcement::kind is, const kernel::state_change& change) {
-  if (!d_->is<delivery::ask>()) ensure_decision();
-  kernel::announcement what{own(), std::bit_cast<std::uint64_t>(d_->span_id), is, kernel::row_change::of(e_.self(), change)};
-  return shared_.transactions.with(
-      [&](kernel::protocol& shard) { return shard.locks.ranges.announce(e_.declaration().index, std::move(what)); });
+  return transaction_.announce(kernel::announcement::kind::last_step, decided_change());
 }
 
 }  // namespace crema::actors

@@ -15,6 +15,7 @@
 #include "actors/entity/partition_supervisor.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/messaging/fair_queue.hpp"
+#include "actors/supervision/bulkhead_slots.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
@@ -32,14 +33,25 @@ constexpr milliseconds take_over_every{1};
 constexpr std::size_t idle_entities_max = 32;
 constexpr std::int64_t never_ms = std::numeric_limits<std::int64_t>::max();
 
+// The transactions that a bulkhead has admitted most recently, in a small hash table of their transaction_tag(). If a collision overwrites
+// an entry, the only effect is that the further asks of that transaction must pass admission control again.
+class admitted_transactions {
+ public:
+  void add(const delivery& ask) { tags_[transaction_tag(ask) % tags_.size()] = transaction_tag(ask); }
+  bool contains(const delivery& ask) const {
+    return ask.transaction() && tags_[transaction_tag(ask) % tags_.size()] == transaction_tag(ask);
+  }
+
+ private:
+  std::array<std::uint64_t, 251> tags_{};
+};
+
 class bulkhead : public supervisor {
  public:
   bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
       : supervisor(cfg, shared, context.name + "/bulkhead/", context.name + "/"), context_(context) {
     ++shared_.contexts[context_.index].partitions_closed;
   }
-
-  ~bulkhead() override { report_slots(0); }
 
   // A failed partition is restarted alone (one_for_one in OTP), because each partition reloads its own data from disk, and has its own
   // fencing token for the journal.
@@ -60,7 +72,6 @@ class bulkhead : public supervisor {
     for (const auto& e : std::exchange(idle_entities_, {})) caf::anon_send_exit(e, caf::exit_reason::kill);
     calls_.clear();
     slots_.clear();
-    report_slots(0);
     reject_all(context.stopped ? stopped : rejection::overloaded(restarted));
     if (!owns_partitions_) {
       --context.partitions_closed;
@@ -95,13 +106,6 @@ class bulkhead : public supervisor {
     std::optional<call_health> reported_health = {};
     bool has_slot = true;
     caf::actor entity = {};  // the entity that decides the call, if the call is a batch
-  };
-  struct slot {
-    std::uint32_t calls = 0, overdue = 0;
-    std::int64_t since_us = 0;  // when the slot was taken, or when its last call ended
-    // Identifies the transaction to which all calls in this slot belong (see transaction_tag()), or is 0 if they belong to different
-    // transactions.
-    std::uint64_t transaction = 0;
   };
   struct queued_ask {
     delivery_ptr ask;
@@ -159,23 +163,9 @@ class bulkhead : public supervisor {
 
   // Admission
 
-  // How many slots this shard may use: the node's limit, minus the slots that the node's other shards are using. The result is at least 1,
-  // so that the queue cannot stall. The bulkhead starts the next queued ask when one of its own calls gets a reply, so it must be able to
-  // have one call in progress.
-  std::size_t slots_max() const {
-    const auto elsewhere = busy_slots_ ? (*busy_slots_)[context_index_].load(std::memory_order_relaxed) - reported_slots_ : 0;
-    return settings_.concurrent_max - std::min(elsewhere, settings_.concurrent_max - 1);
-  }
-
-  void report_slots(std::size_t count) {
-    const auto now = static_cast<std::uint32_t>(count);
-    if (busy_slots_ && now != reported_slots_)
-      (*busy_slots_)[context_index_].fetch_add(now - std::exchange(reported_slots_, now), std::memory_order_relaxed);
-  }
-
   void receive(delivery_ptr d) {
     const auto now_us = shared_.time.steady_us();
-    if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have freed a slot
+    if (slots_.is_shared() && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have freed a slot
     if (d->is_batch() && !takes_batches()) return shared_.dispatcher.reply(*d, {});
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
     admit({std::move(d), now_us}, now_us);
@@ -184,17 +174,17 @@ class bulkhead : public supervisor {
   // Whether a batch of asks can start at once. A batch is never queued: if it cannot start, it is returned to its sender without being run.
   // The asks of that batch are then queued or rejected one by one.
   bool takes_batches() const {
-    return breaker_.state() == circuit_state::closed && slots_.size() < slots_max() && restarts_.empty() &&
+    return breaker_.state() == circuit_state::closed && slots_.has_free() && restarts_.empty() &&
            shared_.contexts[context_.index].partitions_closed == 0;
   }
 
   void admit(queued_ask q, std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) return reject(q, circuit_is_open(now_us));
-    if (q.ask->is_batch() || slots_.size() < slots_max()) {
+    if (q.ask->is_batch() || slots_.has_free()) {
       // A slot is free, so the ask is rejected only if it has less time left than recent calls took on average. That average expires after
       // a while, so a participant that was slow is eventually tried again.
       if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return reject(q, too_little_time());
-      note_admitted(*q.ask);
+      admitted_.add(*q.ask);
       return start_call(std::move(q), now_us);
     }
     const auto wait_us = latest_start_us(q, now_us) - now_us;
@@ -203,7 +193,7 @@ class bulkhead : public supervisor {
                                                                    : admission_.room_for_new_work(now_us, wait_us, slots_.size());
     const bool has_room = continued_.size() + (continues_work ? 0 : new_.size()) < room;
     auto& queue = continues_work ? continued_ : new_;
-    if (!was_admitted(*q.ask) && (!has_room || queued() >= settings_.queued_max)) {
+    if (!admitted_.contains(*q.ask) && (!has_room || queued() >= settings_.queued_max)) {
       admission_.on_rejected(now_us, queued());
       auto displaced = (has_room && !new_.empty() ? new_ : queue).displace_for(q.ask->sender);
       if (displaced) displaced->came_alone = false;
@@ -211,25 +201,18 @@ class bulkhead : public supervisor {
       if (!displaced) return;
     }
     q.came_alone = is_alone(*q.ask);
-    note_admitted(*q.ask);
+    admitted_.add(*q.ask);
     add_to_queue(queue, std::move(q), now_us);
   }
 
-  std::uint64_t& admitted_entry(std::uint64_t transaction) { return admitted_[transaction % admitted_.size()]; }
-  void note_admitted(const delivery& ask) { admitted_entry(transaction_tag(ask)) = transaction_tag(ask); }
-  bool was_admitted(const delivery& ask) { return ask.transaction() && admitted_entry(transaction_tag(ask)) == transaction_tag(ask); }
-
-  bool has_only_slots_of(const delivery& ask) const {
-    return std::all_of(slots_.begin(), slots_.end(), [own = transaction_tag(ask)](const auto& s) { return s.second.transaction == own; });
-  }
   // Whether the transaction of `ask` has filled the bulkhead by itself: it has taken all slots of the node, and no ask of another
   // transaction is queued.
   bool is_alone(const delivery& ask) const {
     const auto is_own = [own = transaction_tag(ask)](const queued_ask& q) { return transaction_tag(*q.ask) == own; };
-    return ask.transaction() && slots_.size() >= settings_.concurrent_max && has_only_slots_of(ask) && continued_.all_of(is_own) &&
-           new_.all_of(is_own);
+    return ask.transaction() && slots_.size() >= settings_.concurrent_max && slots_.are_all_of(transaction_tag(ask)) &&
+           continued_.all_of(is_own) && new_.all_of(is_own);
   }
-  bool waits_for_own_transaction(const queued_ask& q) const { return q.came_alone && has_only_slots_of(*q.ask); }
+  bool waits_for_own_transaction(const queued_ask& q) const { return q.came_alone && slots_.are_all_of(transaction_tag(*q.ask)); }
 
   void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
@@ -250,7 +233,7 @@ class bulkhead : public supervisor {
 
   void start_queued(std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) reject_all(circuit_is_open(now_us));
-    while (slots_.size() < slots_max() && !(continued_.empty() && new_.empty())) {
+    while (slots_.has_free() && !(continued_.empty() && new_.empty())) {
       auto q = (continued_.empty() ? new_ : continued_).pop();
       if (latest_start_us(q, now_us) < now_us)
         reject(q, no_slot_for(q));
@@ -297,9 +280,7 @@ class bulkhead : public supervisor {
     ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
     calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, ask.origin, now_us,
                                 d.deadline_ms, ask.own_time_since_us, circuit_breaker::sender_of(d.principal, d.sender)});
-    auto& taken = slots_.try_emplace(aggregate, slot{.since_us = now_us, .transaction = transaction_tag(d)}).first->second;
-    ++taken.calls;
-    if (taken.transaction != transaction_tag(d)) taken.transaction = 0;
+    slots_.enter(aggregate, transaction_tag(d), now_us);
     deadlines_.emplace(d.deadline_ms, number);
     assert_that(slots_.size() <= settings_.concurrent_max && deadlines_.size() <= calls_.size(), "each open ask has a slot");
     publish();
@@ -388,14 +369,10 @@ class bulkhead : public supervisor {
 
   void leave_slot(call& c, bool is_sample, std::int64_t now_us) {
     if (!std::exchange(c.has_slot, false)) return;
-    const auto at = slots_.find(c.aggregate);
-    auto& s = at->second;
-    if (is_sample) admission_.on_finished(now_us, now_us - s.since_us);
-    // The next call in this slot is timed from now. The exception is a call that was rejected before the aggregate worked on it: the end of
-    // such a call leaves `since_us` unchanged.
-    if (is_sample || c.reported_health || own_time_ms(c, now_us)) s.since_us = now_us;
-    if (c.reported_health == call_health::failure && --s.overdue == 0) --overdue_slots_;
-    if (--s.calls == 0) slots_.erase(at);
+    // The next call in this slot is timed from now, unless this call was rejected before the aggregate worked on it.
+    const bool restarts_clock = is_sample || c.reported_health || own_time_ms(c, now_us);
+    const auto took_us = slots_.leave(c.aggregate, c.reported_health == call_health::failure, restarts_clock, now_us);
+    if (is_sample) admission_.on_finished(now_us, took_us);
     if (continued_.empty() && new_.empty()) admission_.on_idle();
   }
 
@@ -429,7 +406,7 @@ class bulkhead : public supervisor {
     }
     c.reported_health = own_ms ? call_health::failure : call_health::neutral;
     report_health(c, *c.reported_health, now_us, late);
-    if (own_ms && c.has_slot && slots_.at(c.aggregate).overdue++ == 0) ++overdue_slots_;
+    if (own_ms && c.has_slot) slots_.mark_overdue(c.aggregate);
   }
 
   void expire_queued(std::int64_t now_us) {
@@ -486,7 +463,7 @@ class bulkhead : public supervisor {
   // In that case, the rejection itself is reported as a failed call.
   void reject_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
     reject(q, no_slot_for(q));
-    if (overdue_slots_ < std::max(slots_.size(), slots_max()) || !breaker_.admit(now_us / 1000)) return;
+    if (!slots_.are_all_overdue() || !breaker_.admit(now_us / 1000)) return;
     breaker_.report(now_us / 1000, call_health::failure, 0,
                     {{0, now_us / 1000, 0, circuit_breaker::sender_of(q.ask->principal, q.ask->sender)}});
     publish();
@@ -505,7 +482,7 @@ class bulkhead : public supervisor {
   }
 
   void publish() {
-    report_slots(slots_.size());
+    slots_.publish();
     if (!owns_partitions_) return;
     if (breaker_.state() == circuit_state::open && !children().empty()) arm();
     publish_circuit(breaker_, status_, context_.name, shared_.time, last_error_);
@@ -518,10 +495,6 @@ class bulkhead : public supervisor {
   // The longest time that a participant may take for one ask.
   const milliseconds participant_time_ = std::min(settings_.call_timeout, shared_.settings.ask_time_limit);
   bulkhead_status& status_ = shared_.contexts[context_.index].bulkhead;
-  // The destructor may use only this member and the next two. It must not use the shard's shared services.
-  const std::shared_ptr<node_slots> busy_slots_ = shared_.busy_slots;
-  const std::uint16_t context_index_ = context_.index;
-  std::uint32_t reported_slots_ = 0;
   bool owns_partitions_ = false;
   std::map<std::size_t, pending_restart> restarts_;  // the partitions that wait for a restart
 
@@ -530,15 +503,12 @@ class bulkhead : public supervisor {
   admission_control admission_{participant_time_.count() * 1000, settings_.queued_max};
   // The asks that continue earlier work of their transaction, which are served first, and the asks that begin new work.
   ask_queue continued_, new_;
-  // A small hash table of the most recently admitted transactions, each identified by its transaction_tag(). If a collision overwrites an
-  // entry, the only effect is that the further asks of that transaction must pass admission control again.
-  std::array<std::uint64_t, 251> admitted_{};
+  admitted_transactions admitted_;
   std::uint64_t last_started_transaction_ = 0;  // the transaction_tag() of the last call that was started
 
   boost::unordered_flat_map<std::uint64_t, call> calls_;
-  boost::unordered_flat_map<std::uint64_t, slot> slots_;  // the slots in use, by aggregate
-  std::vector<caf::actor> idle_entities_;                 // the pool of entities that decide batches
-  std::uint32_t overdue_slots_ = 0;
+  bulkhead_slots slots_{settings_.concurrent_max, shared_.busy_slots, context_.index};
+  std::vector<caf::actor> idle_entities_;  // the pool of entities that decide batches
   std::uint64_t numbers_ = 0;
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;  // the deadline and the number of each call
   // The earliest time at which a queued ask becomes unable to finish by its deadline.

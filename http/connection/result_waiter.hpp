@@ -31,7 +31,8 @@ class result_waiter {
   void await_row(wait_plan plan, bool is_readable);
   bool awaits_row() const noexcept { return wait_ != nullptr; }
   /// Runs the first background work of a request in the pool, and then runs `then` with the result on the session's loop. Unlike
-  /// client_account::off_loop(), it rejects the request if the wait for the pool would be too long, or if the client disconnects during that wait.
+  /// client_account::off_loop(), it rejects the request if the wait for the pool would be too long, or if the client disconnects during
+  /// that wait.
   template <class Work, class Then>
   void start_off_loop(query_pool& pool, Work work, Then then) {
     auto task = [this, who = account_.who(), kind = account_.work_off_loop(), on_loop = connection_.on_loop_afterwards(),
