@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
+
 namespace crema::cluster {
 
 result<std::vector<storage::open_entry>> open_entries_in(const storage::store& state, const storage::open_query& wanted) try {
@@ -22,10 +24,12 @@ class intent_resolver::waiting_read {
   // Notes which shards the participant's shard `of` waits for now. They are the ones to name if the time runs out.
   void set_awaited(shard_id of, shard_mask shards) {
     const lock_guard lock(mutex_);
+    assert_that(awaited_.contains(of), "a shard that has its result waits for no other shard");
     awaited_[of] = shards;
   }
   void end_shard(shard_id shard, shard_mask silent) {
     unique_lock lock(mutex_);
+    assert_that(awaited_.contains(shard), "each shard of a read has one result");
     silent_ |= silent;
     awaited_.erase(shard);
     if (!awaited_.empty()) return;
@@ -87,6 +91,7 @@ void intent_resolver::await_steps(storage::open_query intents, shard_mask among,
 }
 
 void intent_resolver::read_commit_decisions(const read_ptr& read, shard_id of, std::vector<storage::open_entry> intents) {
+  assert_that(!intents.empty(), "commit decisions are read only for a shard that has intents");
   const auto p = std::make_shared<participant>(read, of, std::move(intents));
   shard_mask coordinators;
   {
@@ -116,6 +121,7 @@ void intent_resolver::on_commit_decisions(const participant_ptr& p, const result
   if (commit_decisions)
     for (const auto& v : *commit_decisions) transactions.insert(v.transaction);
   unique_lock lock(p->mutex);
+  assert_that(p->awaited_coordinators[coordinator], "each coordinator's shard is asked once, and answers once");
   if (!commit_decisions) p->silent_coordinators.set(coordinator);
   for (const auto& i : p->intents)
     if (transactions.contains(i.transaction)) p->committed.insert(i.sequence);
@@ -135,6 +141,7 @@ void intent_resolver::await_recorded(const participant_ptr& p, std::chrono::mill
   shards_[p->shard].read(p->read->intents, false, [this, p, next_delay](const result<std::vector<storage::open_entry>>& left) {
     if (!left) return p->read->end_shard(p->shard, shard_mask().set(p->shard));
     unique_lock lock(p->mutex);
+    assert_that(p->awaited_coordinators.none(), "a participant's shard is polled only after all of its coordinators have a result");
     bool lacks_step = false;
     shard_mask silent;  // a silent coordinator does not matter once its intents are gone
     for (const auto& i : *left) {

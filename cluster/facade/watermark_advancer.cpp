@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/byte_layout.hpp"
+#include "core/base/process/assertion.hpp"
 
 namespace crema::cluster {
 
@@ -43,6 +44,7 @@ watermark_advancer::watermark_advancer(std::shared_ptr<environment> env, actors:
     : env_(std::move(env)), layer_(layer), loop_(env_->make_loop(loop_kind::replica, [this] { return step(); })) {}
 
 void watermark_advancer::add(shard s) {
+  assert_that(subscriptions_.empty(), "all shards are added before the advancer starts");
   auto endpoint = std::make_unique<actors::request_endpoint>(layer_, static_cast<shard_id>(shards_.size()));
   endpoint->handle<watermark_request>(
       [running = s.actors](shard_id, const watermark_request& r, const actors::responder<watermark_promise>& respond) {
@@ -61,6 +63,7 @@ std::vector<shard_facade*> watermark_advancer::facades() const {
 }
 
 void watermark_advancer::start() {
+  assert_that(subscriptions_.empty(), "the advancer watches each shard once");
   for (const auto& s : shards_) subscriptions_.push_back(s.subscribe([this] { step_within(follow_furthest_within); }));
   step_within(0ms);
 }
@@ -76,12 +79,14 @@ std::uint64_t watermark_advancer::watermark(shard_id of) const {
   const lock_guard lock(mutex_);
   auto& p = promises_[of];
   if (end >= p.latest.first) p.watermark = std::max(p.watermark, p.latest.end);
+  assert_that(p.watermark <= p.latest.end, "a watermark passes the end of a journal only as far as the leader has promised");
   return std::max(end, p.watermark);
 }
 
 void watermark_advancer::receive(shard_id from, actors::journal_gap promised) {
   unique_lock lock(mutex_);
   auto& p = promises_[from];
+  assert_that(p.is_requested, "each promise answers the one open request to its shard");
   if (promised.end > p.latest.end) p.latest = promised;
   p.is_requested = false;
   const bool is_awaited = !raises_.empty() || p.goal > p.latest.end;
@@ -91,6 +96,7 @@ void watermark_advancer::receive(shard_id from, actors::journal_gap promised) {
 }
 
 void watermark_advancer::raise_watermarks(shard_range of, std::function<void()> resume) {
+  assert_that(of.count > 0 && of.end() <= shards_.size(), "only the watermarks of the system's shards are raised");
   const auto is_same = [&](const raise& r) { return r.goal == 0 && r.of.first == of.first && r.of.count == of.count; };
   unique_lock lock(mutex_);
   if (!resume && std::ranges::any_of(raises_, is_same)) return;
@@ -152,6 +158,7 @@ void watermark_advancer::ask_leader(shard_id of) {
   lock.unlock();
   if (known.is_requested || known.latest.end >= known.goal || watermark(of) >= known.goal) return;
   lock.lock();
+  assert_that(!promises_[of].is_requested, "a shard has at most one open request for a watermark");
   promises_[of].is_requested = true;
   lock.unlock();
   shards_[of].pending_request = shards_[of].endpoint->request(of, watermark_request{known.goal}, "the merged events",
