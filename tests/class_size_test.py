@@ -16,8 +16,6 @@ import unittest
 from layering_test import ROOT, sources
 
 METHODS_MAX = 45
-# This list can only shrink: the check also fails if a class in it is small enough.
-TOO_LARGE = {"cluster/router/shard_router.hpp: shard_router"}
 # Ctags does not expand macros, and would take the annotations of core/base/process/mutex.hpp for functions.
 ANNOTATIONS = ("GUARDED_BY", "ACQUIRED_BEFORE", "REQUIRES", "ACQUIRE", "RELEASE")
 
@@ -50,9 +48,7 @@ def too_large(root: pathlib.Path) -> dict[str, int]:
 
 class ClassSize(unittest.TestCase):
     def test_no_class_has_too_many_methods(self) -> None:
-        found = too_large(ROOT)
-        self.assertEqual({name: count for name, count in found.items() if name not in TOO_LARGE}, {}, "split them by responsibility")
-        self.assertEqual(TOO_LARGE - found.keys(), set(), "remove them from TOO_LARGE")
+        self.assertEqual(too_large(ROOT), {}, "split them by responsibility")
 
     def test_there_is_something_to_look_at(self) -> None:
         self.assertGreater(method_counts(ROOT)["http/connection/session.hpp: session"], 0)

@@ -8,6 +8,7 @@
 
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
+#include "core/queries/read_sources.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/problem.hpp"
 

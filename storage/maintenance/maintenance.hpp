@@ -1,6 +1,6 @@
 // Offline maintenance of a data directory: verifying the stored data against the journal, and rebuilding views.
 //
-// Called by app/commands/offline.cpp (`crema verify`), with no node running on the store.
+// Called by app/commands/verify.cpp (`crema verify`), with no node running on the store.
 #pragma once
 
 #include <chrono>
