@@ -52,8 +52,7 @@ struct post_office : stepped_node {
     CHECK_THAT(letter()["reason"].get<std::string>(), Catch::Contains(reason));
     const auto why = replay();
     REQUIRE(why);
-    CHECK(why->kind == rejection_kind::conflict);
-    CHECK_THAT(why->detail, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
+    CHECK_THAT(*why, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
     CHECK(node().show(operations::list_dead_letters{}).size() == 1);
   }
   /// The rejected command survives a restart and a second rejection. It is handled once its rule is repaired.

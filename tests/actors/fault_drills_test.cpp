@@ -24,7 +24,7 @@ actors::runtime_settings drill() {
 std::uint64_t add(stepped_node& n, const json& fields) {
   const auto f = n.node().try_read(operations::add_fault{fields});
   if (!f) FAIL(f.why().detail);
-  return f->at("id");
+  return f->id;
 }
 
 std::uint64_t fired(stepped_node& n, std::uint64_t id) {

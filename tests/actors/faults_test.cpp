@@ -120,9 +120,9 @@ TEST_CASE("fault: what is taken is listed as it was said, with what was filled i
                         {"note", "a drill"},
                         {"fired", 0},
                         {"state", "on"}}));
-  CHECK(to_json(good({{"target", "account/supervisor"}, {"kind", "crash"}})).at("count") == 1);
-  CHECK(to_json(good({{"target", "account->shadow"}, {"kind", "reorder"}})).at("delayMaxMs") > 0);
-  CHECK(to_json(good({{"target", "node"}, {"kind", "jump"}, {"byMs", -5}})).at("byMs") == -5);
+  CHECK(reports::write(report_of(good({{"target", "account/supervisor"}, {"kind", "crash"}}))).at("count") == 1);
+  CHECK(reports::write(report_of(good({{"target", "account->shadow"}, {"kind", "reorder"}}))).at("delayMaxMs") > 0);
+  CHECK(reports::write(report_of(good({{"target", "node"}, {"kind", "jump"}, {"byMs", -5}}))).at("byMs") == -5);
 }
 
 TEST_CASE("fault board: given no fault, then nothing watches, and one that is removed leaves it so") {

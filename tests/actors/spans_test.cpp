@@ -184,7 +184,7 @@ struct split_cafe : stepped_shards {
         if (auto& other = (*this)[s]; &other != &home && (silent.empty() || &other != &shard_of(silent)))
           answers.push_back(other.shared().traces.excerpt(draft->query_for_other_nodes()));
     } while (draft->set_remote_spans(answers));
-    return draft->write().at("steps").at(0);
+    return reports::write(draft->write().value()).at("steps").at(0);
   }
 };
 

@@ -199,7 +199,7 @@ TEST_CASE("command forwarder: given a leader that has failed or hands over, when
   const auto here = all.order(*all.n1), elsewhere = all.order(*all.n2);
   all.deliver();
   REQUIRE(first->held.size() == 2);
-  SECTION("its journal has failed, and nobody knows yet") { first->injected.push_back({{"kind", "zombie"}}); }
+  SECTION("its journal has failed, and nobody knows yet") { first->injected.push_back({.kind = "zombie"}); }
   SECTION("it hands over") { all.n1->stop_serving(); }
   for (const auto& h : first->held) h.second({rejection{stopped, "The node is stopping.", {}, 0}, {}, false});
   all.deliver();

@@ -143,7 +143,7 @@ struct bank : testing::stepped_shards {
   json items() {
     std::vector<json> parts;
     for (shard_id s = 0; s < size(); ++s) parts.push_back((*this)[s].node().show(operations::list_losses{}));
-    return reports::write(operations::merged<operations::list_losses>({system(), parts}).open);
+    return reports::write(operations::merged<operations::list_losses>({(*this)[0].system(), parts}).open);
   }
   void write_off() {
     auto ids = json::array();
@@ -264,7 +264,7 @@ TEST_CASE("fences: given a second loss before the settlement, then the shard get
 TEST_CASE("fences: given a loss of more records than one piece has, then all of their aggregates are fenced") {
   bank b(1);
   const auto earlier = b.snapshot("transfer");
-  const auto count = actors::records_per_recovery_piece / 2 + 1;  // each has two entries
+  const auto count = recovery::records_per_recovery_piece / 2 + 1;  // each has two entries
   for (std::size_t i = 1; i < count; ++i) {
     b.send_mandate(b.ann, b.bob, 0);
     b.run_until_idle();

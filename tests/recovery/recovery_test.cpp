@@ -314,7 +314,7 @@ TEST_CASE("recovery: a lost notification is sent again only while it is recent")
   auto& center = c.shard_of("customercenter");
   const auto earlier = image_of(center);
   c.place();
-  c.wait(actors::repeated_notification_age_max + margin, 10s);
+  c.wait(recovery::repeated_notification_age_max + margin, 10s);
   const auto before = center.sink->delivered;
   put_back(center, earlier);
   recover(center);
