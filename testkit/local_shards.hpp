@@ -1,5 +1,6 @@
-// Runs all shards of a system on the caller's thread: one virtual node for each shard, the messages between the shards, and one facade for
-// the whole system. Nothing runs until the caller steps the shards. Used by test_node and by the simulation.
+// Runs the actors of all shards on the caller's thread, without Raft, so that one microservice can go down while the others serve: one
+// virtual node for each shard, the messages between the shards, and one facade for the whole system. Nothing runs until the caller steps
+// the shards. Used to compare layouts.
 #pragma once
 
 #include <deque>

@@ -1,11 +1,9 @@
 #include <crema/testing/test_node.hpp>
 
 #include <algorithm>
-#include <deque>
 #include <utility>
 
 #include <crema/testing/given_when_then.hpp>
-#include "actors/stored_feed.hpp"
 #include "actors/supervision/services.hpp"
 #include "app/client/node_client.hpp"
 #include "config/text_formats.hpp"
@@ -14,19 +12,19 @@
 #include "recovery/restore/restore.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
-#include "storage/kv/memory/memory_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "testkit/checked_settings.hpp"
-#include "testkit/disk/temporary_directory.hpp"
-#include "testkit/local_shards.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/tokens.hpp"
 #include "testkit/sim/transport.hpp"
 #include "testkit/simulated_services.hpp"
+#include "testkit/standalone_node.hpp"
 
 namespace crema::testing {
 
@@ -34,19 +32,23 @@ using std::chrono::milliseconds;
 
 namespace {
 
-using store_list = std::vector<std::shared_ptr<storage::store>>;
-
 constexpr shard_id test_shards_max = 64;
 
-actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options, const storage::store& data) {
+// A node's data, which outlive its restarts.
+struct node_data {
+  const tests::temporary_directory directory{scratch_root()};
+  shard_id shards = 1;
+  std::uint16_t partitions = 2;  // few, because each partition has actors that take time to start
+};
+
+actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options, const node_data& data) {
   actors::runtime_settings settings;
   settings.system = defaults_of(system);
   for (const auto& [name, is] : options.settings) {
     check_setting(system, name, is);
     settings.system[name] = is;
   }
-  // A new store gets only two partitions, because each partition has actors that take time to start.
-  settings.partitions = storage::is_empty(*data.read()) ? std::uint16_t{2} : storage::partitions_of(data);
+  settings.partitions = data.partitions;
   if (!is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
   settings.time_zone = options.time_zone;
   settings.local_time = config::local_time_in(options.time_zone);
@@ -58,8 +60,8 @@ system_declaration with_formats(system_declaration system) {
   return system;
 }
 
-// Restores the backup into the stores. Returns the time of the backup's last record, or nullopt if the backup has no records.
-std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, const store_list& into) try {
+// Restores the backup into the node's directory. Returns the time of the backup's last record, or nullopt if the backup has no records.
+std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, node_data& data) try {
   const storage::node_store_options options;
   const tests::temporary_directory work;
   auto files = std::filesystem::path(directory);
@@ -72,6 +74,12 @@ std::optional<timestamp> load_backup(const std::string& directory, const system_
   const storage::shard_set shards(files);
   std::vector<std::unique_ptr<storage::store>> from;
   while (from.size() < shards.directories().size()) from.push_back(shards.open_source(from.size(), options));
+  auto offline = standalone_node::store_options();
+  offline.filter_bytes = 0;
+  offline.log.skips_log = true;
+  std::vector<std::unique_ptr<storage::store>> into(data.shards);
+  for (shard_id shard = 0; shard < data.shards; ++shard)
+    into[shard] = storage::open_node_store(data.directory.path / storage::name_of_shard(shard), offline);
   storage::data_source source(from);
   source.cut = storage::choose_cut(source, system);
   const auto report = recovery::restore(source, storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
@@ -80,6 +88,7 @@ std::optional<timestamp> load_backup(const std::string& directory, const system_
     storage::erase_restore_mark(*tx);
     tx->commit();
   }
+  data.partitions = storage::partitions_of(*into.front());
   return report.records > 0 ? std::optional(report.last_time) : std::nullopt;
 } catch (const std::runtime_error& e) { throw failure("The backup " + directory + " cannot be opened: " + e.what()); }
 
@@ -95,13 +104,13 @@ std::string token(const std::vector<std::string>& roles, const std::vector<std::
   return sim::token_for(roles, claims);
 }
 
-// One running version of the system. After restart_with(), the next version takes over the stores, the clock, the delivered notifications
+// One running version of the system. After restart_with(), the next version takes over the data, the clock, the delivered notifications
 // and the simulated services.
-class test_node::running : public local_shards {
+class test_node::running : public standalone_node {
  public:
-  running(const system_declaration& system, const node_options& options, store_list data)
-      : local_shards(with_formats(system), runtime_settings_for(system, options, *data.front()), static_cast<shard_id>(data.size())),
-        stores(std::move(data)),
+  running(const system_declaration& system, const node_options& options, std::shared_ptr<const node_data> on)
+      : standalone_node(with_formats(system), runtime_settings_for(system, options, *on), on->shards),
+        data(std::move(on)),
         secrets(options.secrets),
         time_zone(options.time_zone) {
     for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
@@ -123,114 +132,111 @@ class test_node::running : public local_shards {
       pass_time(milliseconds(5));
       run_with_services();
     }
-    for (const auto& n : *this)
-      if (!n.failed_with.empty()) throw failure("The node cannot continue: " + n.failed_with);
+    if (!fatal_error().empty()) throw failure("The node cannot continue: " + fatal_error());
     return done();
   }
   void run_with_services() {
-    do run_until_idle();
+    do settle();
     while (services->respond() || (feed_ && feed_->run_due()) || (embedding && embedding->client->run_due()));
+  }
+  // The node polls for its readiness, and batches the watermarks of its shards. Both take time, but no time that a test can see.
+  void settle() {
+    constexpr milliseconds longest_batch{20};
+    run_until_idle();
+    if (count() == 1 && facade().ready()) return;
+    pass_time_of_loops(longest_batch);
+    run_until_idle();
   }
   void halt() {
     if (embedding && embedding->node == this) embedding->client->disconnect();
     feed_.reset();
-    feed_sources_.clear();
-    stop();
+    kill();
   }
   void connect_client() {
     embedding->node = this;
-    embedding->client->connect({facade(), [this]() -> auto& { return event_feed();
+    embedding->client->connect({facade(), std::bind_front(&running::event_feed, this), nullptr, 1000, time_zone});
   }
-  , nullptr, 1000, time_zone});
-}  // namespace crema::testing
-void start_and_recover() {
-  services->serve(clock(), secrets);
-  for (auto& n : *this) n.transport = services;
-  start(stores, 1);
-  load_shard_map();
-  if (embedding) connect_client();
-  if (!run_until([this] { return std::ranges::all_of(*this, [](virtual_node& n) { return n.node().ready(); }); }))
-    throw failure("The node does not become ready.");
-}
+  void start_and_recover() {
+    services->serve(clock(), secrets);
+    for (auto& n : *this) n.transport = services;
+    start(data->directory.path, store_options(), settings().seed);
+    for (int poll = 0; poll < 10 && !facade().ready(); ++poll) settle();
+    if (embedding) connect_client();
+    if (!run_until([this] { return facade().ready() && std::ranges::all_of(*this, [](virtual_node& n) { return n.node().ready(); }); }))
+      throw failure("The node does not become ready.");
+  }
 
-result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
-  const auto* const receiver = system().receiver_of(command.type());
-  if (receiver == nullptr) throw failure("no context of " + system().name + " handles " + std::string(command.type().name), where);
-  command_request request;
-  request.context = receiver->index;
-  request.id = id;
-  request.command = command;
-  const auto answer = std::make_shared<std::optional<command_response>>();
-  facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
-  if (!run_until([&] { return answer->has_value(); }))
-    throw failure(to_string(command) + " got no response within one minute of virtual time", where);
-  if ((*answer)->rejected) return *(*answer)->rejected;
-  return (*answer)->resource.id;
-}
-
-void switch_context(std::string_view name, bool to_running, call_site where) {
-  for (auto& n : *this) {
-    const auto answer = std::make_shared<std::optional<std::string>>();
-    n.node().run(operations::switch_context{std::string(name), to_running},
-                 [answer](const auto& switched) { *answer = switched ? "" : switched.why().detail; });
+  result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
+    const auto* const receiver = system().receiver_of(command.type());
+    if (receiver == nullptr) throw failure("no context of " + system().name + " handles " + std::string(command.type().name), where);
+    command_request request;
+    request.context = receiver->index;
+    request.id = id;
+    request.command = command;
+    const auto answer = std::make_shared<std::optional<command_response>>();
+    facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
     if (!run_until([&] { return answer->has_value(); }))
-      throw failure(std::string(name) + " was not started or stopped within one minute of virtual time", where);
-    if (!(*answer)->empty()) throw failure(**answer, where);
+      throw failure(to_string(command) + " got no response within one minute of virtual time", where);
+    if ((*answer)->rejected) return *(*answer)->rejected;
+    return (*answer)->resource.id;
   }
-}
 
-http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
-  if (count() > 1) align_sequences();
-  sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
-  const auto x = through.send(bytes_of(whole));
-  const auto is_answered = [&] {
-    through.run_due();
-    return x->answer.has_value();
+  void switch_context(std::string_view name, bool to_running, call_site where) {
+    for (auto& n : *this) {
+      const auto answer = std::make_shared<std::optional<std::string>>();
+      n.node().run(operations::switch_context{std::string(name), to_running},
+                   [answer](const auto& switched) { *answer = switched ? "" : switched.why().detail; });
+      if (!run_until([&] { return answer->has_value(); }))
+        throw failure(std::string(name) + " was not started or stopped within one minute of virtual time", where);
+      if (!(*answer)->empty()) throw failure(**answer, where);
+    }
+  }
+
+  http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
+    sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
+    const auto x = through.send(bytes_of(whole));
+    const auto is_answered = [&] {
+      through.run_due();
+      return x->answer.has_value();
+    };
+    if (!run_until(is_answered))
+      throw failure(whole.method + " " + whole.target + " got no response within one minute of virtual time", where);
+    return plain(*x->answer);
+  }
+
+  std::uint64_t requests = 0;
+  const std::shared_ptr<const node_data> data;
+  const std::map<std::string, service_secrets> secrets;
+  const std::string time_zone;
+  std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
+
+  // The client outlives restarts, and may outlive the test node.
+  struct client_side {
+    running* node = nullptr;
+    std::shared_ptr<node_client> client;
   };
-  if (!run_until(is_answered))
-    throw failure(whole.method + " " + whole.target + " got no response within one minute of virtual time", where);
-  return plain(*x->answer);
-}
+  std::shared_ptr<client_side> embedding;
 
-std::uint64_t requests = 0;
-const store_list stores;
-const std::map<std::string, service_secrets> secrets;
-const std::string time_zone;
-std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
-
-// The client outlives restarts, and may outlive the test node.
-struct client_side {
-  running* node = nullptr;
-  std::shared_ptr<node_client> client;
-};
-std::shared_ptr<client_side> embedding;
-
-private:
-feed::event_feed& event_feed() {
-  if (feed_) return *feed_;
-  feed::system_source source{&facade(), {}};
-  for (auto& n : *this) {
-    const auto lead = [&n] { return actors::stored_feed::leader{{std::shared_ptr<void>(), &n.node()}, 1}; };
-    source.shards.push_back(&feed_sources_.emplace_back(system(), *n.disk(), lead));
+ private:
+  feed::event_feed& event_feed() {
+    if (feed_) return *feed_;
+    const feed::system_source source{&facade(), feeds()};
+    feed::feed_settings at_once;
+    at_once.linger_ms = at_once.busy_linger_ms = 0;
+    return feed_.emplace(
+        at_once, std::vector{source}, feed_metrics_, [this] { return clock().steady_ms(); }, false);
   }
-  feed::feed_settings at_once;
-  at_once.linger_ms = at_once.busy_linger_ms = 0;
-  return feed_.emplace(
-      at_once, std::vector{source}, feed_metrics_, [this] { return clock().steady_ms(); }, false);
-}
 
-telemetry::metrics feed_metrics_;
-std::deque<actors::stored_feed> feed_sources_;
-std::optional<feed::event_feed> feed_;
-}
-;
+  telemetry::metrics feed_metrics_;
+  std::optional<feed::event_feed> feed_;
+};
 
 test_node::test_node(system_declaration system, const node_options& options) {
   if (options.shards < 1 || options.shards > test_shards_max)
     throw failure("A test node has 1 to " + std::to_string(test_shards_max) + " shards, not " + std::to_string(options.shards) + ".");
-  store_list data(total_shards(system, options.shards));
-  for (auto& shard : data) shard = storage::make_memory_store();
-  const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, data);
+  auto data = std::make_shared<node_data>();
+  data->shards = total_shards(system, options.shards);
+  const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, *data);
   running_ = std::make_unique<running>(system, options, std::move(data));
   if (const auto start = options.start ? options.start : backed_up) running_->pass_time(milliseconds(start->ms - now().ms));
   running_->start_and_recover();
@@ -323,7 +329,7 @@ void test_node::crash_and_restart() {
 void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
   if (options.start || !options.backup.empty() || (options.shards != 1 && total_shards(system, options.shards) != running_->count()))
     throw failure("a restart keeps the clock, the data and the number of shards, so omit the options start, backup and shards", where);
-  auto next = std::make_unique<running>(system, options, running_->stores);
+  auto next = std::make_unique<running>(system, options, running_->data);
   for (shard_id shard = 0; shard < next->count(); ++shard) {
     (*next)[shard].clock() = running_->clock();
     (*next)[shard].sink = (*running_)[shard].sink;
@@ -347,7 +353,7 @@ void test_node::verify(call_site where) const {
   auto& first = (*running_)[0];
   sim::final_state end{first.system(), no_settings, running_->facade(), *first.disk(), {}, no_requests, first.sink->delivered};
   end.shards = shards();
-  for (const auto& shard : running_->stores) std::ranges::move(sim::read_journal(*shard, first.system()), std::back_inserter(end.journal));
+  for (const auto& shard : *running_) std::ranges::move(sim::read_journal(*shard.disk(), first.system()), std::back_inserter(end.journal));
   sim::violations found;
   for (const auto check : {sim::check_no_dead_letters, sim::check_invariants, sim::check_verify}) check(end, found);
   if (running_->count() == 1) sim::check_reported_invariants(end, found);  // shards exchange amounts only when time passes

@@ -115,7 +115,7 @@ void virtual_node::crash_and_replace_store(std::shared_ptr<storage::store> disk)
   start();
 }
 
-void virtual_node::run_actors() { coordinator().run(); }
+bool virtual_node::run_actors() { return coordinator().run() > 0; }
 
 bool virtual_node::commit() { return node_->shared().journal.pump(); }
 

@@ -1,6 +1,6 @@
-// A whole node in virtual time. Its actors and its journal run only when the caller steps them, on the caller's thread. test_node.cpp and
-// Crema's own tests step the node explicitly, and the simulation steps it in a seeded random order (sim/simulation.hpp). The class depends
-// on no test framework.
+// The actors of one shard in virtual time. They and their journal run only when the caller steps them, on the caller's thread. In a
+// standalone_node or a simulated_cluster, cluster::node starts them with start_on(). Tests of the actors call start(), which commits
+// directly to a store. The class depends on no test framework.
 #pragma once
 
 #include <functional>
@@ -89,8 +89,8 @@ class virtual_node {
   /// Crashes, and continues with another store object for the same disk.
   void crash_and_replace_store(std::shared_ptr<storage::store> disk);
 
-  /// Runs the actors until all mailboxes are empty, without committing anything.
-  void run_actors();
+  /// Runs the actors until all mailboxes are empty, without committing anything. Returns false if they were empty.
+  bool run_actors();
   /// Commits one batch of the journal. Returns false if there was nothing to commit.
   bool commit();
   /// Runs actors and commits until no work is left at the current virtual time.

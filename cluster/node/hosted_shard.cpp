@@ -150,7 +150,7 @@ host_dependencies hosted_shard::host_dependencies_of() {
       storage::require_intact_pages(directory, warning);  // check the pages before anything reads them
       parts_.verify_suspect_state(*state);
     }
-    return state;
+    return parts_.wrap_state(std::move(state));
   };
   if (!parts_.recent_commits.empty()) h.replica.storage.recent_commits = parts_.recent_commits.at(h.placement.shard);
   h.replica.started_at = parts_.started_at;

@@ -45,6 +45,8 @@ struct node_dependencies {
   /// Called for a state that may be inconsistent because it was not closed in its current location, such as a copy of a running node's
   /// directory. It must verify and accept the state, or throw.
   std::function<void(storage::store&)> verify_suspect_state = [](storage::store& /*state*/) {};
+  /// Returns the store that a replica uses for its state. A simulation wraps it, so that a killed node cannot flush.
+  std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>)> wrap_state = std::identity();
   /// Returns the store that a shard's actors use. It may wrap the shard's store in another store; by default, it does not.
   std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>, actors::shard_environment&)> wrap_store =
       [](auto data, auto& /*parts*/) { return data; };

@@ -72,16 +72,13 @@ class early_acknowledging_disk final : public canary_disk {
  public:
   using canary_disk::canary_disk;
   std::unique_ptr<write_transaction> write() override { return std::make_unique<remembering_transaction>(below_->write(), last_); }
-  void crash() override {
-    const auto t = below_->write();
-    for (auto row = last_.rbegin(); row != last_.rend(); ++row) {
-      if (row->value)
-        t->put(row->where, row->key, *row->value);
-      else
-        t->erase(row->where, row->key);
-    }
-    t->commit();
-    last_.clear();
+  damage crash() override {
+    return [lost = std::exchange(last_, {})](store& data) {
+      const auto t = data.write();
+      for (auto row = lost.rbegin(); row != lost.rend(); ++row)
+        row->value ? t->put(row->where, row->key, *row->value) : t->erase(row->where, row->key);
+      t->commit();
+    };
   }
 
  private:
@@ -111,9 +108,9 @@ class outbox_leaking_disk final : public canary_disk {
   std::uint64_t erased_ = 0;
 };
 
-class denying_store final : public storage::wrapping_store {
+class denying_disk final : public canary_disk {
  public:
-  using wrapping_store::wrapping_store;
+  using canary_disk::canary_disk;
   bool may_contain(table t, std::string_view prefix) const noexcept override {
     constexpr std::uint64_t one_in = 4;
     return ++asked_ % one_in != 0 && below_->may_contain(t, prefix);
@@ -169,12 +166,11 @@ std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<store> below, cana
   switch (c) {
     case canary::acknowledge_before_commit: return std::make_shared<early_acknowledging_disk>(std::move(below));
     case canary::consume_twice: return std::make_shared<outbox_leaking_disk>(std::move(below));
+    case canary::deny_what_is_there: return std::make_shared<denying_disk>(std::move(below));
     default: break;
   }
   return std::make_shared<canary_disk>(std::move(below));
 }
-
-std::shared_ptr<store> make_denying_store(std::shared_ptr<store> below) { return std::make_shared<denying_store>(std::move(below)); }
 
 void break_rules(system_declaration& system, canary c) {
   if (c == canary::outlive_key) repeat_calls_for_ever(system);

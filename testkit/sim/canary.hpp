@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -47,16 +48,17 @@ bool leaks_intents(canary c) noexcept;
 /// Whether the system uses the feature that the canary (a deliberate bug) breaks. If it does not, no check can detect the bug.
 bool concerns(canary c, const system_declaration& system);
 
-/// A store with a deliberate bug (a canary). `crash` applies the effect of a process crash.
+/// A store with a deliberate bug (a canary).
 class canary_disk : public storage::wrapping_store {
  public:
   using wrapping_store::wrapping_store;
-  virtual void crash() {}
+  using damage = std::function<void(storage::store&)>;
+  /// Returns what a crash at this moment does to the data.
+  virtual damage crash() {
+    return [](storage::store&) {};
+  }
 };
 std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<storage::store> below, canary c);
-
-/// A store whose may_contain() has false negatives.
-std::shared_ptr<storage::store> make_denying_store(std::shared_ptr<storage::store> below);
 
 /// Implements the canaries decide_on_intent and show_intent, which expose a participant's step before its transaction has committed. The
 /// constructor's arguments must outlive this object.

@@ -85,7 +85,7 @@ bool lasts(fault_kind kind) noexcept;
 /// Whether the fault affects a share of the requests or webhooks of external services, starting at the fault's step.
 bool is_service_message_fault(fault_kind kind) noexcept;
 
-/// Where a system runs. A single node's store is in memory or in files; a cluster always uses files.
+/// Where a system runs. A single node's files are in memory, where they never fail, or on a faulty disk. A cluster has a faulty disk.
 enum class place : std::uint8_t { in_memory, on_files, on_cluster };
 /// Returns faults in step order. Each run uses a random subset of kinds and a random density, often favoring kinds specific to `where`.
 fault_list draw_faults(testing::rng& random, std::uint64_t steps, place where);

@@ -18,7 +18,10 @@ bool run_random_actor(testing::virtual_node& n, testing::rng& schedule) {
   return true;
 }
 
-bool has_work(testing::virtual_node& n) { return !n.coordinator().jobs.empty() || n.shared().journal.depth() > 0; }
+bool has_work(testing::virtual_node& n) {
+  const auto& journal = n.shared().journal;
+  return !n.coordinator().jobs.empty() || journal.depth() > 0 || journal.is_committing();
+}
 
 std::string why_not_converged(testing::virtual_node& n) {
   if (!n.node().ready()) return "the node is not ready";

@@ -23,8 +23,8 @@ struct run_plan {
   fault_list faults;
   /// The deliberate bug to plant, if any.
   std::optional<canary> broken;
-  bool on_files = false;  ///< use the production store, on files, instead of one in memory
-  std::size_t nodes = 1;  ///< the number of nodes; a cluster always stores its data in files
+  bool on_files = false;  ///< whether a single node's files can fail, and lose unsynced writes
+  std::size_t nodes = 1;  ///< the number of nodes; the files of a cluster can always fail
   /// Called with the first shard's store before the final checks. A test can corrupt the store here, to prove that a check detects it.
   std::function<void(storage::store&)> tamper = {};
   /// Called with the run's final state.
@@ -36,10 +36,8 @@ struct run_plan {
   /// Splits the system into random microservices, each with `shards` shards. In a cluster, one microservice may have three nodes, every
   /// other microservice has one node, and one more node is a gateway.
   bool splits = false;
-  /// Assembles the single node as `crema serve` does: as a cluster of one node, with its data in files.
-  bool is_standalone = false;
 
-  bool is_on_cluster() const noexcept { return nodes > 1 || is_standalone; }
+  bool is_on_cluster() const noexcept { return nodes > 1; }
 };
 
 struct run_result {

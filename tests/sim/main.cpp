@@ -204,7 +204,7 @@ int main(int argc, char** argv) {
   app.add_option("--replay", replay, "One seed, run twice")->excludes("--seeds", "--minutes");
   app.add_option("--faults", faults, "These faults instead of those that the seed draws; 'none' for none");
   app.add_option("--canary", broken, "Break a rule on purpose")->check(CLI::IsMember(canaries));
-  app.add_flag("--on-files", c.on_files, "All runs on the store that nodes ship with, log and LMDB, on files that fail; else one in seven");
+  app.add_flag("--on-files", c.on_files, "All runs on files that fail; else one in seven");
   app.add_option("--nodes", c.nodes, "All runs on clusters of so many nodes, with links that fail; 1 by default")
       ->check(CLI::IsMember({1, 3, 5}));
   app.add_flag("--payments", payments, "The café, with a fake Stripe or Toss that lies");

@@ -249,7 +249,7 @@ class unreplicated_shards final : public shard_site {
     ++out_.kills;
     m.node->stop();
     if (broken_ == shards_canary::lose_commit_decisions) lose_commit_decisions(*m.disk);
-    if (m.sick) m.sick->crash();
+    if (m.sick) m.sick->crash()(*m.sick);
     if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
     m.node->start();
     for (auto n = std::min<std::size_t>(m.asks.size(), 4); n > 0; --n) send(m.asks[random_.below(m.asks.size())]);

@@ -72,13 +72,13 @@ TEST_CASE("simulation: the same seed produces the same hash on a cluster") {
   }
 }
 
-TEST_CASE("simulation: given a standalone node as a cluster of one, when it crashes and loses power, then every invariant holds") {
+TEST_CASE("simulation: given a standalone node with one or several shards, when it crashes and loses power, then every invariant holds") {
   std::uint64_t seed = 0, process_starts = 0;
   for (const auto& s : all_workloads())
     for (const shard_id shards : {1U, 1U, 3U}) {
       ++seed;
       const auto result =
-          run(s, {.seed = seed, .faults = faults_of(seed, place::on_cluster), .broken = {}, .shards = shards, .is_standalone = true});
+          run(s, {.seed = seed, .faults = faults_of(seed, place::on_files), .broken = {}, .on_files = true, .shards = shards});
       CAPTURE(s.system, seed, shards);
       CHECK(result.found.all() == std::vector<std::string>{});
       CHECK(result.granted > 0);

@@ -1,5 +1,5 @@
-// A complete node that runs in the test's own thread. It uses the real actors, journal, views and HTTP routes, with an in-memory store and
-// a virtual clock.
+// A complete node that runs only when the test calls it. It is the node of `crema serve`, with the same actors, log, store and HTTP routes.
+// Its data are in a temporary directory, and its clock is virtual.
 //
 //   test_node node(tickets());
 //   const auto id = node.create(place);
@@ -35,8 +35,8 @@ struct node_options {
   std::map<std::string, service_secrets> secrets{};
   /// The virtual time at the start. The default is 2021-02-25T04:00:00Z, or the time of the backup's last record if `backup` is set.
   std::optional<timestamp> start{};
-  /// The directory of a backup from which the node starts. The backup may have any number of shards. Its journal is replayed into memory,
-  /// and its files are not modified.
+  /// The directory of a backup from which the node starts. The backup may have any number of shards. It is restored into the node's
+  /// directory, and its files are not modified.
   std::string backup{};
   /// The number of shards, from 1 to 64. With several shards, aggregates are distributed as in a cluster, and their ids are not
   /// consecutive.

@@ -62,10 +62,12 @@ bool process::run_one() {
   std::uint64_t choices = ready == tasks_.end() ? 0 : 1;
   for (auto* const l : loops_)
     if (l->is_due() && random_.one_in(++choices)) chosen = l;
+  is_stepping_ = true;
   if (chosen != nullptr)
     chosen->run();
   else if (choices > 0)
     resume_task(*ready);
+  is_stepping_ = false;
   return choices > 0;
 }
 
@@ -85,6 +87,7 @@ void process::yield(const std::shared_future<void>& awaited, std::chrono::millis
 bool process::wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) {
   crema::process::wake_batch::flush();
   if (running_ != nullptr && !is_killed_ && !has_ended(done)) yield(done, limit);
+  while (runs_while_caller_waits_ && !is_stepping_ && !is_killed_ && !has_ended(done) && run_one()) {}
   return !is_killed_ && has_ended(done);
 }
 

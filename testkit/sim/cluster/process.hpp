@@ -23,8 +23,11 @@ class process final : public cluster::environment {
   void resume() noexcept { paused_until_ = {}; }
   /// From now on, every event loop may block, as it would on a slow disk. This is slower, because each step of a loop then needs a thread.
   void allow_loops_to_block() noexcept { may_all_loops_block_ = true; }
+  /// From now on, a caller that waits outside the loops and tasks runs them until they are idle. That suits a node without peers.
+  void run_while_caller_waits() noexcept { runs_while_caller_waits_ = true; }
   /// Steps one loop or resumes one task. Returns false if none can run.
   bool run_one();
+  bool has_tasks() const noexcept { return !tasks_.empty(); }
   /// Like spawn(), but the task starts after `delay`.
   std::shared_future<void> start_task(std::function<void()> work, std::chrono::milliseconds delay = {});
   /// Suspends the calling task until the task `other` has finished, even if the process is being killed.
@@ -41,7 +44,7 @@ class process final : public cluster::environment {
   }
   std::unique_ptr<cluster::event_loop> make_loop(cluster::loop_kind kind, cluster::event_loop::step_function step) override;
   std::shared_future<void> spawn(std::function<void()> work) override { return start_task(std::move(work), lag()); }
-  /// Only a task can block. Called outside a task, this function returns immediately.
+  /// Only a task can block. Called outside a task, this function does not wait for time to pass.
   bool wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) override;
   void pause(std::chrono::milliseconds time) override { paused_until_ = now_ + time; }
 
@@ -64,7 +67,7 @@ class process final : public cluster::environment {
   std::vector<loop*> loops_;
   std::list<task> tasks_;
   task* running_ = nullptr;
-  bool is_killed_ = false, may_all_loops_block_ = false;
+  bool is_killed_ = false, may_all_loops_block_ = false, runs_while_caller_waits_ = false, is_stepping_ = false;
 };
 
 /// Whether the task has finished. Also true for an empty future, which stands for no task.

@@ -103,14 +103,14 @@ storage::node_store_options simulated_cluster::store_options() {
 cluster::node_dependencies simulated_cluster::parts_of(machine& m) {
   cluster::node_dependencies p;
   p.env = m.life;
-  if (!plan_.is_standalone) p.cluster.node = m.name;
+  p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
   p.cluster.reserved_shard_ranges = untaken_microservices(*plan_.system);
   if (!plan_.microservices.empty()) p.cluster.microservice = plan_.microservices.at(m.index);
   p.cluster.peer_connections.listen = address_of_node(m.index);
   p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
-  for (std::size_t other = 0; other < plan_.nodes && !plan_.is_standalone; ++other) p.cluster.join.push_back(address_of_node(other));
+  for (std::size_t other = 0; other < plan_.nodes; ++other) p.cluster.join.push_back(address_of_node(other));
   p.directory = directory_of(m);
   p.store = store_options();
   p.runtime = plan_.actors;
@@ -123,7 +123,7 @@ cluster::node_dependencies simulated_cluster::parts_of(machine& m) {
   p.shard.on_failure = [&m](const std::string& why) { m.failure = why; };
   p.start_actors = std::bind_front(&simulated_cluster::start_actors, this, std::ref(m));
   if (plan_.before_start) plan_.before_start(m, p);
-  while (!plan_.is_standalone && p.recent_commits.size() < plan_.shards)
+  while (p.recent_commits.size() < plan_.shards)
     p.recent_commits.push_back(std::make_shared<storage::commit_buffer>(compared_commit_bytes));
   for (shard_id shard = 0; shard < p.recent_commits.size(); ++shard) m.shard_slots[shard].applied = {p.recent_commits[shard]};
   return p;
@@ -283,8 +283,7 @@ bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint6
 simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
   for (auto& m : machines_) {
     if (auto& s = m.shard_slots[shard]; !s.runs || !s.actors.node().runs() || !m.member->host(shard).leads()) continue;
-    auto& facade = m.member->facade().shard(shard);
-    if (plan_.is_standalone ? facade.ready() : facade.others()->leader_is_local()) return &m;
+    if (m.member->facade().shard(shard).others()->leader_is_local()) return &m;
   }
   return nullptr;
 }
@@ -312,7 +311,7 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);
-    const auto name = plan_.is_standalone ? cluster::standalone_node_name : name_of_node(m.index);
+    const auto name = name_of_node(m.index);
     const bool is_placed = std::ranges::count(placed, name) > 0;
     if (is_placed && !(view.is_voter(name) && host.has_replica())) return name + " is not a voting member yet";
     if (!is_placed && host.state().read()->get(storage::table::meta, "format"))

@@ -83,7 +83,6 @@ class simulated_cluster {
     /// If true, a step that need not commit at once waits for a later commit, as long as on a real node. If false, it may commit at any
     /// time.
     bool journals_linger = false;
-    bool is_standalone = false;  ///< whether the cluster is a single node without a name or peers
   };
   static constexpr auto never = ~std::uint64_t{0};
 

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "storage/filtered/filtered_store.hpp"
 #include "storage/integrity/page_damage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -14,6 +13,7 @@
 #include "storage/node_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/sim/sites/disk.hpp"
+#include "testkit/standalone_node.hpp"
 
 namespace crema::sim {
 
@@ -25,16 +25,13 @@ using testing::faulty_disk;
 using testing::rng;
 namespace fs = std::filesystem;
 
-// Store options with sizes so small that each run has flushes, new segments and recycled segments. Background threads are disabled.
+// Store options with sizes so small that each run has flushes, new segments and recycled segments.
 storage::node_store_options options_of(rng random) {
-  storage::node_store_options o;
-  o.filter_bytes = 0;  // mount() adds a filter of its own
+  auto o = testing::standalone_node::store_options();
   o.state.map_bytes_max = 64ULL << 20U;
   o.state.map_reserve_bytes = 1ULL << 20U;
-  o.state.reserve_bytes = 0;  // a run must not depend on the machine's free space
   o.state.preallocate_bytes = 128ULL << 10U;
   o.log.log.segment_bytes = 2048ULL << random.below(5);
-  o.log.log.ahead = o.log.flush_in_background = false;
   o.log.flush_bytes = 8192ULL << random.below(5);
   return o;
 }
@@ -66,24 +63,25 @@ void flip(const place_of_byte& p) { faulty_disk::flip_bit(p.file, p.at, p.at % 8
 class disk_of_files final : public simulated_disk {
  public:
   disk_of_files(std::uint64_t seed, std::optional<canary> broken, violations& found)
-      : simulated_disk(seed), random_(seed), options_(options_of(rng(seed + 1))), broken_(broken), found_(found) {}
-
-  std::shared_ptr<storage::store> mount() override {
-    const auto damaged = std::exchange(damaged_, std::nullopt);
-    if (damaged) check_corrupt_data_file(*damaged);
-    auto opened = damaged ? open_damaged_log(*damaged) : open();
-    if (broken_ == canary::answer_before_sync) disk().ignore_syncs();
-    if (broken_ == canary::forget_names) disk().ignore_syncs_of_names();
-    return storage::make_filtered_store(storage::make_faulty_store(std::move(opened), plan_), filter_bytes,
-                                        storage::filter_loading::at_opening);
+      : random_(seed), options_(options_of(rng(seed + 1))), broken_(broken), found_(found) {
+    options_.log.on_failure = [this](const std::string& /*why*/) { failed_ = true; };
   }
 
-  void begin_crash() override {
+  void mount(const starter& start) override {
+    const auto damaged = std::exchange(damaged_, std::nullopt);
+    if (damaged) check_corrupt_data_file(*damaged);
+    if (!damaged || !starts_on_damaged_log(*damaged, start)) start_on_intact_data(start);
+    if (broken_ == canary::answer_before_sync) disk().ignore_syncs();
+    if (broken_ == canary::forget_names) disk().ignore_syncs_of_names();
+  }
+
+  bool begin_crash() override {
     if (!has_power())
       dies_ = by::power_cut;
     else
       dies_ = random_.one_in(2) ? by::power_cut : random_.one_in(2) ? by::kill : by::itself;
     if (dies_ != by::itself) disk().cut_power();
+    return dies_ != by::itself;
   }
   void end_crash() override {
     if (dies_ == by::power_cut || (dies_ == by::itself && !has_power()))
@@ -96,11 +94,11 @@ class disk_of_files final : public simulated_disk {
   }
   bool is_usable() const override { return has_power() && !failed_; }
 
-  void fill_up(std::uint64_t pick) override { disk().fill_up(room_.emplace(8 * pick)); }
   bool fire_fault(const fault& f) override {
     constexpr std::uint64_t soon = 60;  // a fault fires within this many file operations: a few commits, or one opening of the store
     const auto n = 1 + f.pick % soon, more = f.pick / soon;
     switch (f.kind) {
+      case fault_kind::disk_full: disk().fill_up(room_.emplace(8 * f.pick)); return true;
       case fault_kind::cut_power:
         cut_in(n);
         cut_again_in_ = more % 2 == 0 ? 0 : 1 + more / 2 % soon;
@@ -111,7 +109,6 @@ class disk_of_files final : public simulated_disk {
     }
   }
   void heal() override {
-    simulated_disk::heal();
     room_.reset();
     damaged_.reset();
     cut_again_in_ = 0;
@@ -127,18 +124,11 @@ class disk_of_files final : public simulated_disk {
   bool has_power() const { return scratch_.disk->has_power(); }
   void cut_in(std::uint64_t operations) { disk().cut_power_at(disk().operations() + operations); }
 
-  std::unique_ptr<storage::store> open_store(bool read_only = false) {
-    auto o = options_;
-    o.state.read_only = read_only;
-    o.log.new_log_id = random_.below(~std::uint64_t{0});
-    o.log.on_failure = [this](const std::string& /*why*/) { failed_ = true; };
-    return storage::open_node_store(data_, o);
-  }
-  std::unique_ptr<storage::store> open() try {
+  void start_on_intact_data(const starter& start) try {
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
-    if (broken_ == canary::answer_before_sync && fs::exists(data_ / storage::data_file_name))
-      storage::require_intact_pages(data_, "The simulated disk ignores syncs");
-    return open_store();
+    if (broken_ == canary::answer_before_sync && fs::exists(first_shard_ / storage::data_file_name))
+      storage::require_intact_pages(first_shard_, "The simulated disk ignores syncs");
+    start(data_, options_);
   } catch (const storage_error& e) {
     const bool owed_to_faults = !has_power() || e.code() == storage_errc::io || e.code() == storage_errc::full;
     if (!owed_to_faults && !std::exchange(rejected_, true))
@@ -146,16 +136,17 @@ class disk_of_files final : public simulated_disk {
     throw;
   }
 
-  // Flips a bit in the log, and opens the store. If the store reports the corruption, the bit is flipped back. Otherwise the rest of the
+  // Flips a bit in the log, and starts the node. If the node reports the corruption, the bit is flipped back. Otherwise the rest of the
   // run must show that the corruption is harmless.
-  std::unique_ptr<storage::store> open_damaged_log(std::uint64_t pick) {
+  bool starts_on_damaged_log(std::uint64_t pick, const starter& start) {
     const auto directory = storage::log_directory_of(data_);
     const auto place = some_byte_of_log(directory, pick);
-    if (!place) return open();
+    if (!place) return false;
     disk().forget_faults();  // so that any error is due to the corruption
     flip(*place);
     try {
-      return open_store();
+      start(data_, options_);
+      return true;
     } catch (const storage_error&) {
       if (broken_ == canary::cut_damaged_log) {
         const auto none = [](const storage::log_entry&) {};
@@ -173,7 +164,7 @@ class disk_of_files final : public simulated_disk {
         flip(*place);
       }
     }
-    return open();
+    return false;
   }
 
   // Flips a bit in the data file, and checks that reading either fails or returns the original values. Nothing is written while the bit is
@@ -181,7 +172,7 @@ class disk_of_files final : public simulated_disk {
   void check_corrupt_data_file(std::uint64_t pick) {
     const auto before = readable();
     if (!before) return;  // the store has not been created yet
-    const auto file = data_ / storage::data_file_name;
+    const auto file = first_shard_ / storage::data_file_name;
     const place_of_byte place{file, rng(pick).below(fs::file_size(file))};
     flip(place);
     const auto after = readable();
@@ -191,8 +182,11 @@ class disk_of_files final : public simulated_disk {
   }
   // A digest of all data, or nullopt if corruption is reported.
   std::optional<std::uint64_t> readable() try {
-    if (!storage::check_pages(data_ / storage::data_file_name).sound()) return std::nullopt;
-    const auto opened = open_store(true);
+    if (!storage::check_pages(first_shard_ / storage::data_file_name).sound()) return std::nullopt;
+    auto reading = options_;
+    reading.state.read_only = true;
+    reading.filter_bytes = 0;
+    const auto opened = storage::open_node_store(first_shard_, reading);
     const auto now = opened->read();
     std::uint64_t hash = 0;
     const auto add = [&](std::string_view bytes) { hash = XXH3_64bits_withSeed(bytes.data(), bytes.size(), hash); };
@@ -205,11 +199,11 @@ class disk_of_files final : public simulated_disk {
   } catch (const storage_error&) { return std::nullopt; }
 
   rng random_;
-  const storage::node_store_options options_;
+  storage::node_store_options options_;
   const std::optional<canary> broken_;
   violations& found_;
   testing::scratch_disk scratch_;
-  const fs::path data_ = scratch_.root / "data";
+  const fs::path data_ = scratch_.root / "data", first_shard_ = data_ / storage::name_of_shard(0);
   by dies_ = by::itself;
   bool failed_ = false;                   // a flush failed, so the process must exit
   bool rejected_ = false;                 // a node falsely reported corruption

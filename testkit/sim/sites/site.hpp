@@ -82,7 +82,7 @@ struct site_plan {
   std::optional<std::chrono::milliseconds> clock_error_max;
 };
 
-/// Creates a single node. If `on_files` is set, the first shard is stored in files. All other shards are always in memory.
+/// Creates a single node. If `on_files` is set, its files are on a faulty disk.
 std::unique_ptr<site> make_one_node(const site_plan& plan, bool on_files, shard_id shards, testing::rng& schedule, violations& found);
 std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, shard_id shards, testing::rng& schedule, violations& found);
 
