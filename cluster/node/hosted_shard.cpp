@@ -133,7 +133,9 @@ host_dependencies hosted_shard::host_dependencies_of() {
   h.remove_after = parts_.cluster.remove_after;
   h.restart_time_limit = parts_.restart_time_limit;
   const auto& system = *parts_.shard.system;
-  h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.reserved_shard_ranges);
+  // A standalone node has every shard. In a test, those may be the shards of several microservices.
+  h.placement = h.is_standalone ? replica_placement{parts_.runtime.place.shard}
+                                : placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.reserved_shard_ranges);
   // If cluster.replicas is set, a stopping node does not leave the cluster automatically. With that setting, the node's replicas must move
   // to other nodes before it stops, so an operator must drain the node.
   h.leaves_on_stop = !system.microservices.empty() && h.remove_after.count() > 0 && parts_.cluster.replicas == 0;

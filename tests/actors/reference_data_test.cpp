@@ -439,7 +439,7 @@ TEST_CASE(
       if (!change) change = all[0].send("menu", all.latte, price_list::change_price{++price});
       if (random.one_in(300)) all.fail_over(shard);
       if (random.one_in(30)) all[shard].pass_time(random.one_in(10) ? time_limit : 50ms);
-      random.one_in(6) ? void(all[shard].commit()) : all[shard].run_actors();
+      random.one_in(6) ? void(all[shard].commit()) : void(all[shard].run_actors());
       if (!all.held.empty() && random.one_in(2)) {
         std::swap(all.held.back(), all.held[random.below(all.held.size())]);
         if (!random.one_in(5)) all.deliver(all.held.back());
