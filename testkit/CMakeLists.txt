@@ -1,7 +1,7 @@
 # The test kit. `testkit` is all of it; `testkit_rules` is what a test of pure rules needs.
 crema_library(testkit/rules LINKS core SELDOM)
 crema_library(testkit LINKS testkit_rules actors app_client http storage cluster_node config PRIVATE_LINKS xxhash::xxhash
-              APART local_shards standalone_node sim/cluster/ sim/sites/)
+              APART local_shards sim/cluster/ sim/sites/)
 
 # The faulty disk is compiled separately, for storage tests. Linked as objects, its file calls override the C library's.
 file(GLOB disk_sources CONFIGURE_DEPENDS disk/*.cpp)

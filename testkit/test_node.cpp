@@ -20,11 +20,11 @@
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
+#include "testkit/sim/cluster/standalone_node.hpp"
 #include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/tokens.hpp"
 #include "testkit/sim/transport.hpp"
 #include "testkit/simulated_services.hpp"
-#include "testkit/standalone_node.hpp"
 
 namespace crema::testing {
 

@@ -481,8 +481,8 @@ fault_list with_restore(fault_list faults, std::uint64_t seed) {
   return faults;
 }
 
-// A run on files takes twice as long, so only one seed in seven uses files. Seven has no factor in common with the number of Crema's own
-// systems, so every system gets runs on files.
+// A run on a faulty disk takes longer, so only one seed in seven uses it. Seven has no factor in common
+// with the number of Crema's own systems, so every system gets such runs.
 place place_of_seed(std::uint64_t seed, std::size_t nodes) {
   constexpr std::uint64_t on_files_one_in = 7;
   return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;

@@ -1,6 +1,6 @@
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/sim/cluster/standalone_node.hpp"
 #include "testkit/sim/sites/disk.hpp"
-#include "testkit/standalone_node.hpp"
 
 namespace crema::sim {
 

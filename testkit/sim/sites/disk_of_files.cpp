@@ -12,8 +12,8 @@
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/sim/cluster/standalone_node.hpp"
 #include "testkit/sim/sites/disk.hpp"
-#include "testkit/standalone_node.hpp"
 
 namespace crema::sim {
 

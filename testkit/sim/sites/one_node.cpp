@@ -8,10 +8,10 @@
 #include "recovery/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "testkit/sim/checks.hpp"
+#include "testkit/sim/cluster/standalone_node.hpp"
 #include "testkit/sim/node_steps.hpp"
 #include "testkit/sim/sites/disk.hpp"
 #include "testkit/sim/sites/site.hpp"
-#include "testkit/standalone_node.hpp"
 
 namespace crema::sim {
 

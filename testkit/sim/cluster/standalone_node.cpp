@@ -1,4 +1,4 @@
-#include "testkit/standalone_node.hpp"
+#include "testkit/sim/cluster/standalone_node.hpp"
 
 #include <algorithm>
 #include <stdexcept>
