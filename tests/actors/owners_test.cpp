@@ -111,7 +111,7 @@ TEST_CASE("owners: given a dead letter, when it is replayed after another user t
   const auto id = n.node().show(operations::list_dead_letters{}).at(0).at("id").get<std::uint64_t>();
   testing::resolve_dead_letter(n.node(), id, true, [&](auto w) { why = std::move(w); });
   n.run_until_idle();
-  CHECK_THAT(why.value(), Catch::Contains("own"));
+  CHECK_THAT(why.value(), Catch::Contains("is not yours"));
 }
 
 TEST_CASE("keys: a command with an empty key, or without one, is rejected") {

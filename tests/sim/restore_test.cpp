@@ -110,6 +110,7 @@ class running_system {
       for (auto letter : n.node().show(operations::list_dead_letters{})) {
         const auto id = letter.at("id").get<std::uint64_t>();
         letter.erase("id");
+        letter.erase("shard");  // the twins may have different numbers of shards
         all.emplace(dump_json(letter), std::pair(&n.node(), id));
       }
     std::vector<std::string> outcomes;
