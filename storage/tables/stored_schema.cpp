@@ -64,9 +64,21 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
           ". Keep their context, command, call, policy or notification in the declaration until 'crema outbox' shows none of them"));
 }
 
+// Computing a digest takes milliseconds, and each shard checks its schema at every start.
+bool has_other_declaration(const snapshot& s, const system_declaration& system) {
+  const auto digest = stored_digest(s);
+  return digest != 0 && digest != declaration_digest(system);
+}
+
+void check_readable(const snapshot& s, const system_declaration& system) {
+  std::string all;
+  for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);
+  if (!all.empty()) reject_declaration(all);
+  check_waiting_messages(s, system);
+}
+
 // A state that gains a field of its stored events would have the field's default, until some later replay gave it the events' value.
 void check_new_state_fields(const snapshot& s, const system_declaration& system) {
-  if (const auto digest = stored_digest(s); digest == 0 || digest == declaration_digest(system)) return;
   const auto schema = stored_schema(s);
   std::string all;
   for (const auto& c : system.contexts) {
@@ -114,7 +126,8 @@ bool has_placement_changed(const snapshot& s, const system_declaration& system) 
 }
 
 void check_schema(const snapshot& s, const system_declaration& system) {
-  check_schema_to_restore(s, system);
+  if (!has_other_declaration(s, system)) return;
+  check_readable(s, system);
   check_new_state_fields(s, system);
   if (has_placement_changed(s, system))
     throw_format_error("context '" + contexts_with_changed_placement(stored_schema(s), system).front() +
@@ -123,11 +136,7 @@ void check_schema(const snapshot& s, const system_declaration& system) {
 }
 
 void check_schema_to_restore(const snapshot& s, const system_declaration& system) {
-  if (const auto digest = stored_digest(s); digest == 0 || digest == declaration_digest(system)) return;
-  std::string all;
-  for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);
-  if (!all.empty()) reject_declaration(all);
-  check_waiting_messages(s, system);
+  if (has_other_declaration(s, system)) check_readable(s, system);
 }
 
 void record_schema(write_transaction& tx, const system_declaration& system) {
