@@ -73,9 +73,11 @@ void standalone_node::start(const std::filesystem::path& directory, const storag
   node_->start();
   constexpr int ticks_max = 1000;
   const auto leads_all = [this] { return std::ranges::all_of(shards_, &virtual_node::up) && !life_->has_tasks(); };
-  for (int tick = 0; run_loops(), failure_.empty() && !leads_all(); ++tick) {
+  run_loops();
+  for (int tick = 0; failure_.empty() && !leads_all(); ++tick) {
     if (tick == ticks_max) throw std::runtime_error("the node does not become the leader of its shards");
     pass_time_of_loops(sim::moment);
+    run_loops();
   }
   if (!failure_.empty()) throw std::runtime_error(failure_);
 } catch (...) {
