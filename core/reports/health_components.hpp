@@ -66,8 +66,12 @@ struct outbox_health {
   static constexpr const char* component = "outbox";
 
   std::vector<std::string> full{};
+  std::uint64_t limit = 0;
 
-  static void fields(auto&& f, auto&... r) { f("full", first, r.full...); }
+  static void fields(auto&& f, auto&... r) {
+    f("full", first, r.full...);
+    f("limit", first, r.limit...);
+  }
 };
 
 struct notifications_health {
