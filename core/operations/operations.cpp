@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/declaration/microservices.hpp"
+#include "core/queries/read_sources.hpp"
 
 namespace crema::operations {
 
@@ -17,7 +18,7 @@ shard_id count_parts(const shard_reports& all) { return static_cast<shard_id>(al
 // every microservice runs the context, as is the case for an external service.
 shard_mask own_shards_of(const shard_reports& all, std::string_view context) {
   const auto* const c = all.system.find_context(context);
-  return c == nullptr || c->microservice.count == 1 ? shard_mask() : operations::mask_of(c->microservice.shards(count_parts(all)));
+  return c == nullptr || c->microservice.count == 1 ? shard_mask() : mask_of(c->microservice.shards(count_parts(all)));
 }
 
 // Whether a report is missing from any shard of the microservice that runs this bounded context. Reports from other microservices cannot

@@ -20,12 +20,6 @@ struct shard_reports {
   std::vector<std::string> leaders{};
 };
 
-inline shard_mask mask_of(shard_range shards) {
-  shard_mask mask;
-  for (auto shard = shards.first; shard < shards.end(); ++shard) mask.set(shard);
-  return mask;
-}
-
 /// Merges the shards' responses to an operation. Throws json::exception if a part is not such a response.
 template <class Operation>
 typename Operation::response merged(const shard_reports& all) {

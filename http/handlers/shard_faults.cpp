@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/declaration/microservices.hpp"
+#include "core/queries/read_sources.hpp"
 
 namespace crema::http {
 
@@ -26,10 +27,10 @@ shard_mask shards_of_fault_target(const system_declaration& system, std::string_
   constexpr std::string_view arrow = "->";
   if (const auto at = target.find(arrow); at != std::string_view::npos) target.remove_prefix(at + arrow.size());
   const auto* const context = system.find_context(target.substr(0, target.find('/')));
-  if (context == nullptr) return operations::mask_of({0, total});
-  auto shards = operations::mask_of(context->microservice.shards(total));
+  if (context == nullptr) return mask_of({0, total});
+  auto shards = mask_of(context->microservice.shards(total));
   for (const auto& view : system.views)
-    if (view.context == context->index && target.ends_with("/projector")) shards |= operations::mask_of(view.microservice.shards(total));
+    if (view.context == context->index && target.ends_with("/projector")) shards |= mask_of(view.microservice.shards(total));
   return shards;
 }
 
