@@ -39,7 +39,7 @@ milliseconds repeat_policy::age_of(call_attempt& c) const {
 
 bool repeat_policy::is_untried(const call_attempt& c) const {
   const auto& m = *c.message;
-  const bool may_be_repeated = m.call && m.call->recorded_at < status_.service.restored_at;
+  const bool may_be_repeated = m.call && m.call->recorded_at < status_.service.lost_before;
   return c.state->ref.id.sequence >= untried_from_ && m.first_id.sequence == 0 && !may_be_repeated;
 }
 

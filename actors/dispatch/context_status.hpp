@@ -50,6 +50,9 @@ struct service_status {
   std::atomic<bool> paused{false};
   /// If the calls were paused at the start: the time of the restore, and of the last record that it kept. Set before any actor runs.
   timestamp restored_at, restored_until;
+  /// If the calls were paused at the start: the restore may have lost any step before this time. The time of the restore is no such bound,
+  /// because it comes from another clock, or from the backup's last record.
+  timestamp lost_before;
   /// Until this time on the steady clock, the service's circuit is open. A request is then rejected if it would make a call that is
   /// declared with fails_fast().
   std::atomic<std::int64_t> rejects_until_ms{0};

@@ -56,6 +56,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       const auto restored = storage::read_restore_mark(*now).value_or(storage::restore_mark{});
       status.service.restored_at = restored.at;
       status.service.restored_until = restored.reaches;
+      status.service.lost_before = std::max(restored.at, t.wall());
       telemetry::log(telemetry::level::warn,
                      with_program_name("calls to an external service are paused after a restore; see: crema calls list"),
                      {{"service", c.name}});

@@ -166,4 +166,21 @@ TEST_CASE("repeated steps: a repeated call is not sent once the service may have
   CHECK(n.charges().count("message") == (is_late ? 0 : 1));
 }
 
+TEST_CASE("repeated steps: nor is it sent if the restore is dated before the lost step, as by a clock that is behind") {
+  office n(GENERATE(values<layout>({{1}, {2}, {1, true}})));
+  n.sign_contract();
+  n.wait(1s);
+  const auto before_timer = n.offsets().back();
+  const auto dated = n.now();
+  n.wait(15min, 5min);
+  REQUIRE(n.charges().count("timer") == 1);
+  const bool is_late = GENERATE(false, true);
+  n.crash(is_late ? 23h : 22h);
+  n.gateway->requests.clear();
+  n.restore(n.size(), {before_timer, {}}, {}, dated);
+  n.wait(1s);
+  n.resume_calls();
+  CHECK(n.charges().count("timer") == (is_late ? 0 : 1));
+}
+
 }  // namespace crema::repeated_steps_test

@@ -67,13 +67,14 @@ void stepped_shards::restart_with(system_declaration system) {
 }
 
 recovery::restore_report stepped_shards::restore(shard_id shards, const recovery::restore_target& upto,
-                                                 const std::vector<std::string>& forget) {
+                                                 const std::vector<std::string>& forget, std::optional<timestamp> dated) {
   for (auto& n : nodes_) n->crash();
   const auto time = now();
   message_route_.clear();
   nodes_.clear();
   auto to = empty_stores(shards);
-  const auto report = recovery::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet, time);
+  const auto report =
+      recovery::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet, dated.value_or(time));
   if (const auto erasures = recovery::erasures_to_restore(storage::data_source(stores_), erasure_list, shards, "secret"); !erasures.empty())
     recovery::restore_erasures(storage::data_target(to), system_, erasures, time);
   if (!forget.empty()) testing::forget_offline(storage::data_target(to), system_, forget);

@@ -50,7 +50,8 @@ class stepped_shards {
   /// Starts another version of the system on the committed data. No actor has run yet.
   void restart_with(system_declaration system);
   /// Restores the committed data. They are verified and served, but no actor has run yet.
-  recovery::restore_report restore(shard_id shards, const recovery::restore_target& upto = {}, const std::vector<std::string>& forget = {});
+  recovery::restore_report restore(shard_id shards, const recovery::restore_target& upto = {}, const std::vector<std::string>& forget = {},
+                                   std::optional<timestamp> dated = {});
 
   void verify();
   std::uint64_t rows_in(storage::table t);

@@ -198,11 +198,10 @@ void step_builder::add_commands(storage::journal_record& r, const policy_declara
 storage::stored_message step_builder::call_of(const storage::journal_record& r, const call_request& c,
                                               const storage::step_seed& seed) const {
   const auto& service = shared_.system.service_for(c);
-  // If this step may repeat a step that a restore has lost, the service may have known the key since the end of the restored data. The call
-  // then gets that age, so that it is not sent after the service has forgotten the key.
+  // During the pause, any step may repeat a step that the restore has lost, so the service may have known the key since the step could
+  // first run. The call gets that age, so that it is not sent after the service has forgotten the key.
   const auto& status = shared_.contexts[service.index].service;
-  const bool may_be_repeated = seed && status.paused && seed.earliest < status.restored_at;
-  const auto recorded_at = may_be_repeated ? std::min(r.at, std::max(seed.earliest, status.restored_until)) : r.at;
+  const auto recorded_at = seed && status.paused ? std::min(r.at, std::max(seed.earliest, status.restored_until)) : r.at;
   auto stored =
       std::make_shared<storage::stored_call>(storage::stored_call{seed ? seed.token() : shared_.settings.random_token(), recorded_at, {}});
   const call_context context{stored->key, recorded_at, r.at, &shared_.settings.system};
