@@ -5,11 +5,13 @@ Usage: tools/lint/tidy_files.py BUILD_DIRECTORY FILE...
 
 The directory is configured, but nothing is built. Parsing the common headers takes most of the time, so files that the build compiles
 as one unit are checked together. A header, or a source that the build does not compile, gets the flags of the nearest compiled source.
+A unit that has passed is checked again only if one of its inputs has changed; ~/.cache/crema/tidy has their digests.
 """
 
 import collections
 import concurrent.futures
 import dataclasses
+import hashlib
 import json
 import os
 import re
@@ -19,6 +21,7 @@ import sys
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
+PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "crema" / "tidy"
 GCC_ONLY = re.compile(r" -Winvalid-pch| -include \S*cmake_pch\S*| -f[a-z-]+(=\S+)?| --param=\S+")
 # The first check reports Catch's REQUIRE(a == b), and the second does not know that REQUIRE(optional) ends the test.
 NOT_FOR_TESTS = "-bugprone-chained-comparison,-bugprone-unchecked-optional-access"
@@ -53,6 +56,18 @@ def unit_of(file: Path, units: dict[Path, Unit], checked: list[Path]) -> Unit:
     return Unit(file, units[nearest].flags)  # it may define the same names as its neighbors, such as main
 
 
+def digest_of_inputs(unit: Unit, options: list[str], combined: Path) -> str:
+    """The same in every checkout that has the same linter, options and included files."""
+    version = subprocess.check_output(["clang-tidy", "--version"], text=True)
+    digest = hashlib.sha256(repr((version, options, unit.flags)).replace(str(SOURCE), "").encode())
+    # -MG lists a missing header instead of failing. clang-tidy then reports it.
+    rule = subprocess.check_output(["c++", *unit.flags, "-M", "-MG", combined], text=True)
+    _target, _combined, *included = shlex.split(rule.replace("\\\n", ""))
+    for file in [SOURCE / ".clang-tidy", *map(Path, included)]:
+        digest.update(hashlib.sha256(file.read_bytes() if file.exists() else b"").digest())
+    return digest.hexdigest()
+
+
 def check(unit: Unit, files: list[Path], combined: Path) -> bool:
     headers_first = sorted(files, key=lambda file: file.suffix == ".cpp")  # so that a header cannot rely on the includes of a source
     combined.write_text("".join(f'#include "{file}"\n' for file in headers_first))
@@ -63,11 +78,17 @@ def check(unit: Unit, files: list[Path], combined: Path) -> bool:
     ]
     if "tests" in files[0].relative_to(SOURCE).parts:
         options.append(f"--checks={NOT_FOR_TESTS}")
+    passed = PASSED / digest_of_inputs(unit, options, combined)
+    if passed.exists():
+        return True
     # The compiler's warnings are the build's concern, except those that .clang-tidy names.
     done = subprocess.run(["clang-tidy", "--quiet", *options, combined, "--", *unit.flags, "-Wno-error"], capture_output=True, text=True)
     if done.returncode != 0:
         print(done.stdout or done.stderr, flush=True)
-    return done.returncode == 0
+        return False
+    PASSED.mkdir(parents=True, exist_ok=True)
+    passed.touch()
+    return True
 
 
 def main(build: Path, files: list[Path]) -> None:
