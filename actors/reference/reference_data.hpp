@@ -4,8 +4,8 @@
 // Before a step is appended, it announces the row that it changes. When the step commits, the snapshot is marked as stale before the
 // response is sent. The next reader then reads the announced rows from the store (ADR 167).
 //
-// The rows of other shards are copies, which the reference copier keeps up to date (background/reference_copier.hpp). Requests to the copier are
-// queued in this class, so that they survive a restart of the copier.
+// The rows of other shards are copies, which the reference copier keeps up to date (background/reference_copier.hpp). Requests to the
+// copier are queued in this class, so that they survive a restart of the copier.
 //
 // Thread-safe.
 #pragma once
@@ -156,7 +156,7 @@ class reference_data {
   std::map<storage::reference_address, std::weak_ptr<const void>> announced_ GUARDED_BY(announced_mutex_);
   mutex mutex_;
   storage::reference_part own_part_ GUARDED_BY(mutex_);
-  std::uint64_t read_until_ GUARDED_BY(mutex_) = 0;                         // the store's next sequence when `own_part_` was read
+  std::uint64_t read_until_ GUARDED_BY(mutex_) = 0;  // the store's next sequence when `own_part_` was read
   std::shared_ptr<const reference_snapshot> snapshot_ GUARDED_BY(mutex_);
   std::vector<sync_request> requests_ GUARDED_BY(mutex_);
 };

@@ -13,8 +13,8 @@ namespace crema::storage {
 
 struct upgrade_report {
   struct collection : row_differences {
-    bool is_built = false;  ///< a node would rebuild the collection's rows
-    std::string advice;     ///< how to make a node rebuild the rows
+    bool is_built = false;          ///< a node would rebuild the collection's rows
+    std::string advice;             ///< how to make a node rebuild the rows
     std::set<std::string> lacking;  ///< the new mandatory fields, which the old rows lack
 
     bool keeps_old_rows() const noexcept { return (is_built ? not_outdated : differing) > 0; }
