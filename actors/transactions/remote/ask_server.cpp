@@ -251,7 +251,7 @@ class ask_server : public base_actor {
     ask_message::item response{kind::reply, transaction->id, 0, id, 0, encoded(reply, vote->work)};
     if (!ask_receiver::may_reply_early(*transaction, from, vote->last_intent))
       return reply_when_durable({{from, std::move(response)}, transaction, vote->last_intent}, std::move(span));
-    early_replies_.emplace_back(from, response).what.is = kind::early_reply;
+    early_replies_.emplace_back(kernel::addressed_message{from, response}).what.is = kind::early_reply;
     shared_.spans.record(span);
     reply_when_durable({{from, std::move(response)}, nullptr, vote->last_intent});
   }
