@@ -72,7 +72,7 @@ void entity::on_exit() {
 void entity::on_abandoned(const std::string& report) {
   const auto taken_from = [](delivery& running) {
     auto taken = std::make_shared<delivery>(std::move(running));
-    running.payload = taken->payload;
+    running.payload = taken->payload;  // NOLINT(bugprone-use-after-move): the step may still read this member
     running.acknowledged = true;
     return taken;
   };

@@ -250,7 +250,7 @@ class page_reader {
         budget = size;
       }
     if (narrowest == nullptr) return std::nullopt;
-    const bool is_kept = context_.last_sort != nullptr && request_.limit > first_row_budget;
+    auto* const kept = request_.limit > first_row_budget ? context_.last_sort : nullptr;
     row_sorter sorted(order_, request_.offset + 1, request_.offset + request_.limit);
     std::uint64_t total = 0;
     row_probe probe(*resource_.row, tested_conditions(), order_.keys());
@@ -258,7 +258,7 @@ class page_reader {
       const auto& row = probe.read(tail_number(key), stored);
       if (!matches(row)) return true;
       ++total;
-      return !is_ahead(row) || sorted.add(row, is_kept ? stored : std::string_view());
+      return !is_ahead(row) || sorted.add(row, kept != nullptr ? stored : std::string_view());
     };
     // Scans in the direction of the sort order, so that the sorter can reject most rows at once. That helps when sorting by a time, because
     // times usually grow with the ids.
@@ -266,10 +266,9 @@ class page_reader {
       if (!scan_rows(*narrowest, range, order_.keys().front().descending, visit)) return std::nullopt;
     if (!sorted.finish()) return std::nullopt;
     auto found = page_of(sorted, sorted.entries(), total);
-    if (is_kept && found.has_more)
-      *context_.last_sort = {
-          &resource_,        finder_, conditions_, order_.keys(), after() != nullptr ? std::optional(*after()) : std::nullopt,
-          std::move(sorted), total};
+    if (kept != nullptr && found.has_more)
+      *kept = {&resource_,        finder_, conditions_, order_.keys(), after() != nullptr ? std::optional(*after()) : std::nullopt,
+               std::move(sorted), total};
     return found;
   }
 

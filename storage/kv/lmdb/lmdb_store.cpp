@@ -181,9 +181,8 @@ class writing_cursor final : public lmdb_cursor {
   }
   std::string_view key() const override { return saved_key_; }
   std::string_view value() const override { return checked(saved_key_, saved_stored_); }
-  scan_end scan(scan_bound until, const run_visitor& visit) override {
-    return cursor::scan(until, visit);
-  }  // NOLINT(*-parent-virtual-call)
+  // NOLINTNEXTLINE(bugprone-parent-virtual-call): the visitor may change entries, which only the general scan allows
+  scan_end scan(scan_bound until, const run_visitor& visit) override { return cursor::scan(until, visit); }
 
  private:
   bool moved_away() const { return place_ == place::on_entry && owner_ != nullptr && owner_->changes != seen_; }
