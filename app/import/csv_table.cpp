@@ -86,8 +86,9 @@ void table::for_each_row(const std::function<bool(row&, std::uint64_t)>& visit) 
   for (row r; in.next(r);) {
     if (r.line <= header.line || std::ranges::all_of(r.cells, is_blank)) continue;
     if (r.cells.size() != width)
-      throw file_error(place_in(file, r.line) + "The row has " + std::to_string(r.cells.size()) + " cells, but the header in line " +
-                       std::to_string(header.line) + " has " + std::to_string(width) +
+      throw file_error(place_in(file, r.line) + "The row has " + std::to_string(r.cells.size()) +
+                       (r.cells.size() == 1 ? " cell" : " cells") + ", but the header in line " + std::to_string(header.line) + " has " +
+                       std::to_string(width) +
                        (r.cells.size() > width ? ". Put quotes around a cell that contains the separator."
                                                : ". Complete the row, or remove it if it has no data."));
     if (!std::all_of(r.cells.begin() + std::ssize(header.cells), r.cells.end(), is_blank))

@@ -246,6 +246,7 @@ TEST_CASE("csv import: a damaged row is an error, and never swallows or shifts d
       {"Ann,1,x,y\n", "orders.csv:2: The row has 4 cells"},
       {"Lee, Ann,1,\n", "orders.csv:2: The row has 4 cells"},
       {"Ann,1,x\nBob,2", "orders.csv:3: The row has 2 cells"},
+      {"Ann,1,x\nBob", "orders.csv:3: The row has 1 cell, but"},
       {"Ann,1,\"x\nBob,2,y\n", "orders.csv:2: column 3: The cell begins with a quote"},
       {"Ann,1,\"x\nBob,2,\"y\"\n", "orders.csv:2: column 3: The cell begins with a quote"},
       {"Ann,1,\"" + std::string(reader::row_bytes_max + 1, 'x'), "orders.csv:2: The row has more than 16 MiB"},
