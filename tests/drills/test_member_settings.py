@@ -26,7 +26,8 @@ def cluster(tmp_path, people):
 
 def rejection_of(node):
     assert node.wait_for_exit() == 1
-    return node.tail(1)
+    # Another thread writes the log, so its last lines may follow the error.
+    return [line for line in node.tail().splitlines() if not line.startswith(("info ", "warning "))][-1]
 
 
 def differences(status):
