@@ -216,7 +216,7 @@ void engine::start(bool listens, std::optional<int> inherited_socket) {
   revocations_timer_.emplace(acceptor_->get_executor());
   const auto* const only = systems.find("/");  // in a cluster, the server has only one system, at the root path
   if (only != nullptr && only->facade.others() != nullptr && systems.auth.tokens()) {
-    *knows_sign_outs = false;
+    systems.auth.tokens()->set_behind(true);
     tick_revocations(only->facade);
   }
   for (auto& l : loops_) l.start();
@@ -226,10 +226,7 @@ void engine::tick_revocations(system_facade& cluster) {
   const auto& tokens = systems.auth.tokens();
   const auto now_s = wall_clock().ms / 1000;
   if (tokens->has_unstored_revocations()) slow_pool->post([tokens, now_s] { store_revoked_tokens(*tokens, now_s); });
-  // A node that is not ready yet may have no connection to the other nodes.
-  fetch_revoked_tokens(*cluster.others(), tokens, now_s, [knows = knows_sign_outs, was_ready = cluster.ready()] {
-    if (was_ready) *knows = true;
-  });
+  fetch_revoked_tokens(*cluster.others(), answers_to_catch_up(cluster), tokens, now_s);
   revocations_timer_->expires_after(revoked_tokens_interval);
   revocations_timer_->async_wait([this, &cluster](const boost::system::error_code&) {
     if (!stopping_) tick_revocations(cluster);

@@ -22,7 +22,7 @@ STAGES = (HTTP, ENTITIES, MESSAGING, VIEWS, JOURNAL, FLUSH, PEERS, REST)
 # A thread belongs to the first stage whose function it has run.
 THREADS = {HTTP: re.compile(r"crema::http::(session|request_reader)::"), JOURNAL: re.compile(r"crema::actors::journal::step"),
            MESSAGING: re.compile(r"crema::actors::base_actor::resume"),
-           TIMERS: re.compile(r"caf::detail::simple_actor_clock::|crema::process::worker_pool::supervise|.*sample_metrics\("),
+           TIMERS: re.compile(r"crema::actors::actor_clock::deliver_due|crema::process::worker_pool::supervise|.*sample_metrics\("),
            PEERS: re.compile(r"crema::cluster::")}
 # These functions, with all that they call, are taken out of their thread's stage.
 CALLS = {ENTITIES: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::entity::make_behavior.*::_M_invoke"),

@@ -32,9 +32,9 @@ node_faults::parts fault_dependencies_of(const facade_dependencies& facade) {
 cluster_facade::cluster_facade(facade_dependencies parts)
     : parts_(std::move(parts)),
       forwarder_(std::make_shared<command_forwarder>(parts_.system, parts_.time, parts_.requests, parts_.shard)),
-      requests_(std::make_shared<node_requests>(node_requests::parts{parts_.requests, parts_.shard,
-                                                                     [forwarder = forwarder_] { return forwarder->leader().node; },
-                                                                     [&host = parts_.host] { return host.reachable(); }})),
+      requests_(std::make_shared<node_requests>(
+          node_requests::parts{parts_.requests, parts_.shard, [forwarder = forwarder_] { return forwarder->leader().node; },
+                               [&host = parts_.host] { return host.reachable(); }, [&host = parts_.host] { return host.is_only_node(); }})),
       faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_), parts_.requests, parts_.shard)),
       views_({*this,
               parts_.queries,

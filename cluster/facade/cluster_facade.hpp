@@ -45,6 +45,8 @@ class facade_host {
 
   /// Returns the names of the other nodes that this node can reach.
   virtual std::vector<std::string> reachable() const = 0;
+  /// See other_nodes::is_only_node().
+  virtual bool is_only_node() const = 0;
   /// Whether this node should receive client requests. It should not if it is drained, if it is still waiting for its replica, or if it is
   /// degraded and a healthier node is ready.
   virtual bool takes_requests() const = 0;

@@ -26,6 +26,7 @@ class node_requests final : public other_nodes {
     /// Returns the name of the node whose actors accept requests, or an empty string if no such node is known.
     std::function<std::string()> leader;
     std::function<std::vector<std::string>()> reachable = {};
+    std::function<bool()> is_only_node = {};
   };
   explicit node_requests(parts p);
 
@@ -36,6 +37,7 @@ class node_requests final : public other_nodes {
   bool is_down() const override { return route_.is_down(); }
   void mark_unavailable() override { leader_wait_timed_out_ = true; }
   void ask_leader(const node_request& asked, node_responses done) override;
+  bool is_only_node() const override { return parts_.is_only_node(); }
   void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) override;
   void set_request_handler(handler h) override;
 

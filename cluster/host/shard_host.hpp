@@ -106,6 +106,7 @@ class shard_host final : public facade_host {
 
   // facade_host
   std::vector<std::string> reachable() const override { return peer_connections_.reachable(); }
+  bool is_only_node() const override { return status_.is_only_node(); }
   bool takes_requests() const override;
   bool knows_leader() const override { return status_.knows_leader(); }
   void await_linearizable(read_handler resume) override { reads_.await_linearizable(std::move(resume)); }

@@ -38,6 +38,8 @@ class other_nodes {
   /// Sends a request to the leader. `done` is called once, on any thread. It gets a rejection if there is no leader, or if the response was
   /// lost and the outcome is unknown.
   virtual void ask_leader(const node_request& asked, node_responses done) = 0;
+  /// Whether this node is known to be the only node of its cluster that is not drained.
+  virtual bool is_only_node() const { return false; }
   /// Sends a request to all other reachable nodes. A node that does not respond in time is left out of the result.
   virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) = 0;
 

@@ -285,7 +285,13 @@ std::variant<principal_ptr, problem> authenticator::admit(std::string_view token
   const auto now_s = now.ms / 1000;
   if (machines_ && identity::is_api_key(token)) return admitted(machines_->verify_api_key(token, now_s));
   if (!verifier_) return admitted({nullptr, "The credential is not an API key, and this node is not configured to accept signed tokens."});
+  // Read before the token is verified, because the missed revocations may arrive in between.
+  const bool is_behind = verifier_->is_behind();
   auto v = verifier_->verify_credential(std::string(token), now_s);
+  if (v.requester && is_behind)
+    return to_problem(
+        rejection::stopped("This node has not reached the other nodes since its start, so it does not know whether the token's user has "
+                           "signed out; try again."));
   // The token names an unknown signing key. Fetch the issuer's keys in the background, so that the client's next attempt can succeed.
   if (!v.requester && lacks_key_of(token)) refresh_keys([] {});
   return admitted(std::move(v));

@@ -129,7 +129,8 @@ class authenticator {
   bool requires_credentials() const noexcept { return verifier_ != nullptr || machines_ != nullptr || sessions_ != nullptr; }
   /// Returns the request's principal, or why authentication failed.
   std::variant<principal_ptr, problem> admit(const request& r) const;
-  /// Returns the principal of a non-empty token or API key, or why it is invalid. Requires authentication to be on.
+  /// Returns the principal of a non-empty token or API key, or why it is rejected. The problem is `stopped` if this node cannot tell yet
+  /// whether the token was revoked. Requires authentication to be on.
   std::variant<principal_ptr, problem> admit(std::string_view token, timestamp now) const;
   /// Whether the token names an unknown signing key, and this node can fetch the token issuer's keys again. The issuer may have published
   /// the unknown key since the last fetch.

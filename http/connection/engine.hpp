@@ -130,10 +130,6 @@ class engine : public std::enable_shared_from_this<engine> {
   /// Returns the pool for scans and exports. Scans of local data run on a thread with a low priority, so that they do not delay other work.
   query_pool& scan_pool_for(const query_port& facade) { return facade.queries_wait({}) ? pool_for(facade) : *scans_; }
 
-  /// Whether this node has asked the other nodes for the sign-outs that it missed while it was down. It is shared with the callback of
-  /// that request, which may outlive the engine.
-  const std::shared_ptr<std::atomic<bool>> knows_sign_outs = std::make_shared<std::atomic<bool>>(true);
-
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
 
  private:

@@ -16,7 +16,8 @@ void request_admission::admit() {
   if (current_.at != nullptr && current_.at->is_anonymous(request_))
     request_.network = client_at(client_address(request_, engine_.trusted));
   if (const auto key = current_.at != nullptr ? current_.at->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
-  if (!*engine_.knows_sign_outs && current_.at != nullptr && !token_of(request_).empty()) return await_sign_outs();
+  const auto& tokens = engine_.systems.auth.tokens();
+  if (tokens && tokens->is_behind() && current_.at != nullptr && presents_credentials(request_)) return await_sign_outs();
   check_signing_key();
 }
 
@@ -28,11 +29,13 @@ std::optional<problem> request_admission::check_source() const {
   return reject_foreign_request(request_, engine_.settings, is_for_page);
 }
 
-// The node has just started, and the token's user may have signed out at another node while this node was down.
+// The node has just started, and the token's user may have signed out at another node while this node was down. If this round
+// does not catch up, the authenticator rejects the token.
 void request_admission::await_sign_outs() {
   connection_.begin_waiting();
   connection_.no_deadline();  // the request to the other nodes has its own time limit
-  fetch_revoked_tokens(*current_.at->facade.others(), engine_.systems.auth.tokens(), request_.now.ms / 1000,
+  const auto& cluster = current_.at->facade;
+  fetch_revoked_tokens(*cluster.others(), answers_to_catch_up(cluster), engine_.systems.auth.tokens(), request_.now.ms / 1000,
                        [this, on_loop = connection_.on_loop_afterwards()] { on_loop([this] { check_signing_key(); }); });
 }
 

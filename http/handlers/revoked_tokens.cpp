@@ -1,5 +1,6 @@
 #include "http/handlers/revoked_tokens.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/telemetry/log.hpp"
@@ -18,12 +19,23 @@ void send_revoked_tokens(other_nodes& others, std::string revocations, std::func
                  [done = std::move(done)](const auto& /*answers*/) { done(); });
 }
 
-void fetch_revoked_tokens(other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s,
-                          std::function<void()> done) {
+std::optional<std::size_t> answers_to_catch_up(const system_facade& cluster) {
+  // A drained node is never ready, but it knows the leaders.
+  const auto has_leader = [](const auto* facade) { return facade->others()->has_leader(); };
+  if (!cluster.ready() && !has_leader(&cluster) && std::ranges::none_of(cluster.shards(), has_leader)) return std::nullopt;
+  return cluster.others()->is_only_node() ? 0 : 1;
+}
+
+void fetch_revoked_tokens(other_nodes& others, std::optional<std::size_t> answers_needed,
+                          const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s, std::function<void()> done) {
   others.ask_all({"GET", revoked_tokens_target, tokens->revoked().digest(now_s), {}},
-                 [tokens, now_s, done = std::move(done)](const std::vector<node_response>& answers) {
-                   for (const auto& a : answers)
+                 [answers_needed, tokens, now_s, done = std::move(done)](const std::vector<node_response>& answers) {
+                   std::size_t answered = 0;
+                   for (const auto& a : answers) {
                      if (a.status == 200) tokens->add_revocations(a.body, now_s);
+                     if (a.status == 200 || a.status == 204) ++answered;
+                   }
+                   if (answers_needed && answered >= *answers_needed) tokens->set_behind(false);
                    done();
                  });
 }

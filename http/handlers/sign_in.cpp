@@ -83,6 +83,9 @@ action sign_out(const site& s, const request& r) {
   const auto& tokens = s.auth.tokens();
   if (!tokens) return answer;
   const auto now_s = r.now.ms / 1000;
+  // A node that does not admit tokens yet still signs them out.
+  if (const auto v = tokens->verify_credential(std::string(token), now_s); v.requester)
+    answer.signed_in_or_out = identity::name_of(*v.requester);
   auto revoked = tokens->revoke(std::string(token), now_s);
   // If an earlier attempt could not store the revocation, the token is invalid already, but the sign-out is not complete.
   if (revoked.empty() && !tokens->has_unstored_revocations()) return answer;
@@ -162,6 +165,7 @@ action handle_session(const site& s, const call_ptr& c) {
   if (r.verb == method::post) return sign_in(s, r);
   if (r.verb == method::remove) return sign_out(s, r);
   const auto admitted = s.auth.admit(r);
+  if (const auto* const p = std::get_if<problem>(&admitted); p != nullptr && p->code == problem_code::stopped) return render(*p, r);
   const auto* const requester = std::get_if<principal_ptr>(&admitted);
   return describe_session(s, requester != nullptr ? requester->get() : nullptr);
 }

@@ -75,6 +75,9 @@ class token_verifier {
   /// Makes all revocations so far durable. It blocks, and throws if they cannot be stored; a later call then tries again. Thread-safe.
   void store_revocations(std::int64_t now_s);
   bool has_unstored_revocations() const noexcept { return stored_changes_ != changes_; }
+  /// Whether other nodes may have revocations from the time when this node was down. No token must be accepted until it has them.
+  bool is_behind() const noexcept { return is_behind_; }
+  void set_behind(bool is_behind) noexcept { is_behind_ = is_behind; }
   const revocation_list& revoked() const noexcept { return revoked_; }
 
  private:
@@ -101,6 +104,7 @@ class token_verifier {
   revocation_list revoked_;
   // How often revoked_ has grown, and how many of these changes are durable.
   std::atomic<std::uint64_t> changes_ = 0, stored_changes_ = 0;
+  std::atomic<bool> is_behind_ = false;
   mutex storing_;  // held while storing, so that an older list cannot replace a newer one
 };
 

@@ -64,8 +64,8 @@ std::string token_in(std::string_view message, std::string_view mechanism) {
   return std::string(message.substr(0, message.find('\1')));
 }
 
-// Authenticates the client, and sets `r.requester`. Returns the reason for a rejection, or "" if the client is admitted.
-std::string verify_credential(request& r) {
+// Authenticates the client, and sets `r.requester`. Returns the reason for a rejection, or nullopt if the client is admitted.
+std::optional<http::problem> verify_credential(request& r) {
   http::request shown;
   shown.certificate_name = r.from->certificate_name;
   shown.now = r.at.wall_clock();
@@ -73,7 +73,9 @@ std::string verify_credential(request& r) {
   const auto authenticated = by_token ? r.at.auth.admit(r.from->token, shown.now) : r.at.auth.admit(shown);
   const auto* const rejected = std::get_if<http::problem>(&authenticated);
   r.requester = rejected != nullptr ? nullptr : std::get<http::principal_ptr>(authenticated);
-  return rejected != nullptr ? "The token or API key is not valid. " + rejected->detail : "";
+  if (rejected == nullptr) return std::nullopt;
+  return rejected->code == http::problem_code::stopped ? *rejected
+                                                       : http::unauthorized("The token or API key is not valid. " + rejected->detail);
 }
 
 void sasl_handshake(const request_ptr& r) {
@@ -87,14 +89,15 @@ void sasl_handshake(const request_ptr& r) {
       !is_known);
 }
 
-// Completes the SASL exchange that SaslHandshake began. Returns the reason for a rejection, or "" if the client is admitted.
-std::string sign_in(request& r, std::string_view message) {
+// Completes the SASL exchange that SaslHandshake began. Returns the reason for a rejection, or nullopt if the client is admitted.
+std::optional<http::problem> sign_in(request& r, std::string_view message) {
   r.from->token = token_in(message, std::exchange(r.from->mechanism, {}));
-  auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER."
-                                   : verify_credential(r);
-  if (why.empty()) return why;
-  record_denial(r, 401, {});
-  r.warn(why);
+  auto why = r.from->token.empty()
+                 ? http::unauthorized("Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER.")
+                 : verify_credential(r);
+  if (!why) return why;
+  if (why->code != http::problem_code::stopped) record_denial(r, 401, {});
+  r.warn(why->detail);
   return why;
 }
 
@@ -102,7 +105,7 @@ std::string sign_in(request& r, std::string_view message) {
 void handle_bare_token(request& r, std::string_view frame) {
   static constexpr char empty_frame[4] = {};
   r.name = "SaslHandshake";
-  if (sign_in(r, frame).empty())
+  if (!sign_in(r, frame))
     std::exchange(r.send, nullptr)(
         {.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_authenticated = true, .requester = r.requester});
 }
@@ -113,8 +116,11 @@ void sasl_authenticate(const request_ptr& r) {
     r->warn(why);
     return r->answer({{"error_code", error::illegal_sasl_state}, {"error_message", why}}, true);
   }
-  if (const auto why = sign_in(*r, text_at(r->body, "auth_bytes")); !why.empty())
-    return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
+  if (const auto why = sign_in(*r, text_at(r->body, "auth_bytes"))) {
+    // Clients give up after a failed authentication, but connect again if the connection is closed without a response.
+    if (why->code == http::problem_code::stopped) return;
+    return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why->detail}}, true);
+  }
   // Clients authenticate again before the session lifetime ends. The lifetime is capped because some clients store it in 32 bits.
   constexpr std::int64_t lifetime_s_max = 86'400;
   const auto left_s =
@@ -449,7 +455,7 @@ void request::warn(const std::string& why) const {
   telemetry::log(telemetry::level::warn, "a request of a Kafka client is rejected", {{"client", from->host}, {"reason", why}});
 }
 
-bool identify(request& r) { return verify_credential(r).empty(); }
+bool identify(request& r) { return !verify_credential(r); }
 
 bool may_read(const request& r, const feed::topic& t) {
   return r.requester ? http::unreadable_context(*r.requester, *t.declared, t.context) == nullptr : !r.at.auth.requires_credentials();

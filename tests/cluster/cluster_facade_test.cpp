@@ -12,6 +12,7 @@ namespace {
 
 struct fake_host final : facade_host {
   std::vector<std::string> reachable() const override { return {}; }
+  bool is_only_node() const override { return false; }
   bool takes_requests() const override { return true; }
   bool knows_leader() const override { return true; }
   void await_linearizable(std::function<void(std::optional<rejection>)>) override {}

@@ -7,6 +7,7 @@ import pytest
 from browser import Browser
 from cluster import Cluster, answered, await_status
 from crema import run, wait_until
+from microservices import Microservices
 from people import People
 
 TOKEN = {"http.managementToken": "drill"}
@@ -91,3 +92,44 @@ def test_a_sign_out_holds_on_every_node(cluster, people):
     cluster.end()
     cluster.start()
     assert status_at(n1) == status_at(n2) == status_at(n3) == 401
+
+
+@pytest.mark.parametrize("layout, name", [(Cluster, "n3"), (Microservices, "drink")])
+def test_a_node_that_starts_alone_accepts_no_token_until_it_has_the_sign_outs(tmp_path, people, layout, name):
+    cluster = layout(tmp_path, settings={**TOKEN, **people.settings})
+    late = cluster.nodes[name]
+    others = [node for node in cluster.nodes.values() if node is not late]
+    signed_out, signed_in = (people.token("barista", sub=user) for user in ("kim", "lee"))
+
+    def statuses_of(token):
+        headers = {"Authorization": f"Bearer {token}", "Crema-Read": "local"}
+        return {late.get("/drinks", headers=headers).status_code, late.get("/session", headers=headers).status_code,
+                Browser(late.base).post("/session", json={"token": token}).status_code}
+
+    try:
+        cluster.start()
+        late.stop()
+        browser = Browser(others[0].base)
+        assert browser.post("/session", json={"token": signed_out}).ok
+        assert browser.request("DELETE", "/session").status_code == 204
+        for node in others:
+            node.kill9()
+        await_status(late.launch())
+        assert statuses_of(signed_out) == statuses_of(signed_in) == {503}
+
+        for node in others:
+            node.launch()
+        wait_until(lambda: statuses_of(signed_in) == {200}, "the other token is accepted")
+        assert late.get("/drinks", headers={"Authorization": f"Bearer {signed_out}"}).status_code == 401
+    finally:
+        cluster.end()
+
+
+def test_the_only_node_of_a_cluster_accepts_tokens_after_a_restart(tmp_path, people):
+    cluster = Cluster(tmp_path, settings={**TOKEN, **people.settings}, names=["n1"])
+    try:
+        node = cluster.start().nodes["n1"]
+        node.stop()
+        assert node.start().get("/drinks", headers={"Authorization": f"Bearer {people.token('barista')}"}).status_code == 200
+    finally:
+        cluster.end()

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "http/access/authenticator.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 
@@ -19,6 +20,7 @@ struct one_peer final : other_nodes {
   void mark_unavailable() override {}
   void ask_leader(const node_request&, node_responses) override { FAIL("no leader is needed"); }
   void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) override {
+    if (is_silent) return done({});
     last = answer_revoked_tokens(asked, &tokens, now_s).value();
     done({last});
   }
@@ -26,6 +28,7 @@ struct one_peer final : other_nodes {
 
   identity::token_verifier& tokens;
   node_response last;
+  bool is_silent = false;
 };
 
 }  // namespace
@@ -48,11 +51,42 @@ TEST_CASE("revoked tokens: a sign-out reaches another node at once, and a node t
   CHECK(is_sent);
   CHECK_FALSE(second.verify_credential(token, now_s).requester);
 
-  fetch_revoked_tokens(to_second, late, now_s);
+  fetch_revoked_tokens(to_second, 1, late, now_s);
   CHECK_FALSE(late->verify_credential(token, now_s).requester);
   CHECK(late->verify_credential(other, now_s).requester);
-  fetch_revoked_tokens(to_second, late, now_s);
+  fetch_revoked_tokens(to_second, 1, late, now_s);
   CHECK(to_second.last.status == 204);
+}
+
+TEST_CASE("revoked tokens: a node that has started admits no token until a node of the cluster has answered") {
+  const tests::temporary_directory keys;
+  const auto issue = [&](std::string name) {
+    return identity::make_development_token(keys.path, {{"barista"}, {{"sub", std::move(name)}}, now_s, now_s + 100});
+  };
+  const auto token = issue("kim"), other = issue("lee");
+  server_settings settings;
+  settings.tokens.keys_file = keys.path / "tokens.json";
+  identity::token_verifier at_peer(settings.tokens);
+  at_peer.revoke(token, now_s);
+  one_peer peer(at_peer);
+  const authenticator started(settings);
+  started.tokens()->set_behind(true);
+  const auto status_of = [&](const std::string& shown) {
+    const auto admitted = started.admit(shown, {now_s * 1000});
+    return std::holds_alternative<problem>(admitted) ? kind_of(std::get<problem>(admitted).code).status : 200U;
+  };
+
+  peer.is_silent = true;
+  fetch_revoked_tokens(peer, 1, started.tokens(), now_s);
+  CHECK(status_of(token) == 503);
+  CHECK(status_of("no token") == 401);
+
+  peer.is_silent = false;
+  fetch_revoked_tokens(peer, std::nullopt, started.tokens(), now_s);  // both nodes are cut off
+  CHECK(status_of(other) == 503);
+  fetch_revoked_tokens(peer, 1, started.tokens(), now_s);
+  CHECK(status_of(token) == 401);
+  CHECK(status_of(other) == 200);
 }
 
 TEST_CASE("revoked tokens: a revocation that could not be stored is stored by the next attempt, and holds after a restart") {

@@ -59,6 +59,14 @@ std::vector<std::string> published_status::nodes() const {
   return all;
 }
 
+bool published_status::is_only_node() const {
+  const lock_guard lock(mutex_);
+  const auto& view = status_.view;
+  for (const auto& [name, row] : view.nodes)
+    if (name != view.node && !view.drained.contains(name)) return false;
+  return view.nodes.contains(view.node);
+}
+
 bool published_status::is_voter(const std::string& node) const {
   const lock_guard lock(mutex_);
   return status_.view.is_voter(node);

@@ -38,6 +38,8 @@ class published_status {
   std::uint64_t applied() const;
   /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
+  /// See other_nodes::is_only_node().
+  bool is_only_node() const;
   bool is_voter(const std::string& node) const;
   /// Returns a node that may not have completed the purge (removal of erased data from disk) with this number, or an empty string if all
   /// replicas have completed it.

@@ -11,6 +11,7 @@ import pytest
 from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer, TopicCollection
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from cluster import Cluster
 from crema import DEADLINE_S, REPOSITORY, await_log, await_text, barrier, order_body, run, wait_until
 from erasure import SMALL_FILES, answers_with, files_with
 from kafka_clients import address_of, listening
@@ -383,6 +384,30 @@ def test_clients_come_by_tls_with_a_key_a_token_or_a_certificate(make_node, make
         assert take(consumer, 1)[0].key() == b"1"
     anonymous = connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key + "0", error_cb=errors.append)
     wait_until(lambda: anonymous.poll(0) is None and any("is not valid" in e.str() for e in errors))
+
+
+def test_a_node_that_lacks_the_sign_outs_neither_admits_a_token_nor_calls_it_invalid(tmp_path):
+    people = People(tmp_path)
+    cluster = Cluster(tmp_path, settings={"http.managementToken": "drill", **people.settings})
+    node = cluster.nodes["n3"]
+    node.settings |= listening()
+
+    def sign_in():
+        """Returns the error code, or None if the node has closed the connection."""
+        wire = Wire(node)
+        wire.send(17, 1, text("PLAIN"))
+        assert short(wire.receive()) == 0
+        wire.send(36, 0, sized(b"\0-\0" + people.token("manager").encode()))
+        answer = wire.receive()
+        return answer and short(answer)
+
+    try:
+        await_log(node.launch(), "events at ")
+        assert sign_in() is None
+        cluster.nodes["n1"].launch(), cluster.nodes["n2"].launch()
+        wait_until(lambda: sign_in() == 0, "the token is accepted")
+    finally:
+        cluster.end()
 
 
 def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node, make_consumer):

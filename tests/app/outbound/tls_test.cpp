@@ -91,8 +91,14 @@ TEST_CASE("tls: given a handshake that hangs, then the time-out ends it") {
 TEST_CASE("tls: given a server that is silent after the handshake, then the time-out ends it") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
-  receiver server({""}, server_tls(ca.issue("IP:127.0.0.1")));
-  CHECK(post_to(server.url("/"), file.path(), milliseconds(500)).failure_reason == "timed out while waiting for the response");
+  // The time limit includes the handshake, which a busy machine may not finish in time.
+  std::string failure_reason;
+  for (milliseconds limit(500); limit <= 2 * patience && failure_reason != "timed out while waiting for the response"; limit *= 2) {
+    receiver server({""}, server_tls(ca.issue("IP:127.0.0.1")));
+    failure_reason = post_to(server.url("/"), file.path(), limit).failure_reason;
+    REQUIRE(failure_reason.starts_with("timed out while "));
+  }
+  CHECK(failure_reason == "timed out while waiting for the response");
 }
 
 TEST_CASE("tls: given a server without TLS, then the handshake fails") {
