@@ -78,6 +78,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
         batch = answered(lambda: empty.get("/events", params={"group": "billing", "waitMs": 20_000}))
         grouped.update((event["offset"], event) for event in map(json.loads, batch.text.splitlines()))
         answered(lambda: empty.post("/events/acknowledgements", json={"group": "billing", "receipt": batch.headers["Crema-Receipt"]}))
+    assert all(event.pop("_traceparent").startswith(f"00-{event['traceId']}-") for event in grouped.values())
     assert [grouped[offset] for offset in sorted(grouped)] == happened
     stale = [answered(lambda: node.patch(f"/orders/{orders[1]}", json={"status": "OrderCanceled"}, headers={"If-Match": '"99"'})) for node in nodes]
     assert {(answer.status_code, answer.json()["detail"]) for answer in stale} == {(412, stale[1].json()["detail"])}

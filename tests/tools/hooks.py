@@ -20,10 +20,10 @@ def before_load_schema(context, raw_schema):
             left_out = ("groupBy", "totals", "sort") if path.endswith("/totals") else ()
             item["get"]["parameters"] = [p for p in item["get"]["parameters"] if "[" not in p.get("name", "")
                                          and p.get("name") not in left_out and not p.get("$ref", "").endswith("FiltersParameter")]
-            # A time may also be in milliseconds. The document names one format, so that generated clients use their native time type.
+            # A time may also be 0, or 13 digits of milliseconds. The document names one format, so that generated clients use their native time type.
             for p in item["get"]["parameters"]:
                 if p.get("schema", {}).get("format") == "date-time":
-                    p["schema"] = {"anyOf": [p["schema"], {"type": "integer", "minimum": -62167219200000, "maximum": 253402300799999}]}
+                    p["schema"] = {"anyOf": [p["schema"], {"type": "integer", "minimum": 10**12, "maximum": 10**13 - 1}, {"const": 0}]}
 
 
 @schemathesis.hook
@@ -35,6 +35,9 @@ def before_call(context, case, kwargs):
     if case.query and not _is_negative(case):
         case.query.pop("cursor", None)
         case.query.update({name: round(value % 1e9, 6) for name, value in case.query.items() if isinstance(value, float)})
+    # JSON Schema counts 1250.0 as an integer. The node rejects it in money, where a decimal point suggests major units.
+    if not _is_negative(case):
+        _drop_decimal_points(case.body)
     # Only the node lists the lagging shards in the position of a stream.
     if case.path.endswith("/events") and not _is_negative(case):
         for values, name in ((case.query, "from"), (case.headers, "Last-Event-ID")):
@@ -50,6 +53,15 @@ def before_call(context, case, kwargs):
         case.query.update({name: "billing" for name in ("group", "member") if name in case.query})
         if "group" in case.query and case.headers:
             case.headers.pop("Last-Event-ID", None)
+
+
+def _drop_decimal_points(value):
+    if isinstance(value, dict):
+        if "currency" in value and isinstance(value.get("amount"), float):
+            value["amount"] = int(value["amount"])
+        value = list(value.values())
+    for part in value if isinstance(value, list) else ():
+        _drop_decimal_points(part)
 
 
 def _add_other_forms(schema):
@@ -74,7 +86,7 @@ def _other_form(schema):
         lengths = f"{{{0 if least <= 1 else len(str(least))},{len(str(most)) - 2}}}"
         digits = f"[{least}-{most}]" if most < 10 else f"{'0*[1-9]' if least else '[0-9]'}[0-9]{lengths}"
         return {"type": "string", "pattern": f"^{digits}$" if "integer" in types else rf"^{digits}(\.[0-9]{{1,2}})?$"}
-    if schema.get("pattern", "").startswith("^[^") and schema.get("minLength", 0) <= 1:  # any text without control characters
+    if schema.get("pattern", "").startswith(("^[^", "^([^")) and schema.get("minLength", 0) <= 1:  # any text without control characters
         length = min(schema["maxLength"], 20)
         return {"type": "integer", "minimum": max(1 - 10 ** (length - 1), -(2**63)), "maximum": min(10**length, 2**64) - 1}
     return None
