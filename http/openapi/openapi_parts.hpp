@@ -101,7 +101,8 @@ json filters_of(const resource_declaration& r, const finder_declaration* finder,
 void add_further_filters(json& document, const resource_declaration& r);
 /// The name and the sign of each operator of filters, for the console.
 json operator_table();
-json sort_key_schema(const record_type& row);
+/// `finder` is null for the collection itself. A declared sum can be sorted only by the fields that it has.
+json sort_key_schema(const record_type& row, const finder_declaration* finder);
 /// The names of the fields by which a whole collection can be sorted without a scan.
 json indexed_fields(const resource_declaration& r);
 json totals_parameters_of(const resource_declaration& r);

@@ -127,8 +127,9 @@ constexpr std::pair<verb, const char*> verb_methods[] = {
 bool offers(const resource_declaration& r, verb on) { return std::ranges::count(r.verbs, on, &verb_declaration::on) > 0; }
 
 // `size` names the component that describes the page size parameter.
-operation page_operation(const resource_declaration& r, const std::string& summary, const char* size) {
-  auto sort = query("sort", with_example(list_of(sort_key_schema(*r.row)), json::array({"created,desc"})),
+operation page_operation(const resource_declaration& r, const std::string& summary, const char* size,
+                         const finder_declaration* f = nullptr) {
+  auto sort = query("sort", with_example(list_of(sort_key_schema(*r.row, f)), json::array({"created,desc"})),
                     "Fields and a direction. Several values apply in order. `created,desc` sorts newest first. The default is oldest "
                     "first, or ascending by an indexed field that has a range filter.");
   sort["style"] = "form";
@@ -187,7 +188,7 @@ json sum_schema(const system_declaration& system, const resource_declaration& r,
 }
 
 operation finder_operation(const system_declaration& system, const resource_declaration& r, const finder_declaration& f) {
-  auto o = page_operation(r, f.name + " among /" + r.collection, "finderSize");
+  auto o = page_operation(r, f.name + " among /" + r.collection, "finderSize", &f);
   std::vector<std::string_view> among;
   among.reserve(f.among.size());
   for (const auto literal : f.among) among.push_back(f.parameter(*r.row, 0).literals[static_cast<std::size_t>(literal)]);

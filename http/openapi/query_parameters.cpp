@@ -1,5 +1,6 @@
 // Describes the query language in an OpenAPI document: filters, sort keys, totals and `expand`. The filters follow from the table in
 // core/queries/operators.hpp. Pure.
+#include "core/reads/declared_sums.hpp"
 #include "http/openapi/openapi_parts.hpp"
 #include "http/resources/expansion.hpp"
 #include "http/resources/totals_request.hpp"
@@ -84,10 +85,12 @@ json operator_table() {
   return all;
 }
 
-json sort_key_schema(const record_type& row) {
+json sort_key_schema(const record_type& row, const finder_declaration* finder) {
   std::vector<std::string> names{"created"};
-  for (const auto& at : query_fields(row))
+  for (const auto& at : query_fields(row)) {
+    if (finder != nullptr && finder->sum_of && at.field != id_field && !is_in_sum(row, *finder, at.field)) continue;
     if (const auto& f = spec_at(row, at); !is_repeated(row, at) && (f.is_money || !f.has_parts())) names.push_back(name_at(row, at));
+  }
   const auto name = as_alternatives(names);
   return matching("^(" + name + "(," + name + ")*(,(asc|desc|ASC|DESC))?)?$");
 }

@@ -3,6 +3,7 @@
 import csv
 import datetime
 import io
+import re
 
 from cafe import add_product, basket, open_cafe, open_shop, sell, won
 from cluster import leader_of_three_shards
@@ -44,6 +45,15 @@ def test_a_sum_has_any_number_of_rows_and_a_limited_number_of_groups(make_node):
         assert node.get(f"/orders?{indexed}").json()["page"]["totalElements"] == 0
     assert sums(node, "sumByDay?day[lt]=2021-01-01") == []
     assert "Narrow the filters" in node.get(f"{SUMS}/sumByProduct").text
+
+
+def test_openapi_offers_the_sort_keys_that_a_sum_accepts(make_node):
+    node = make_node({})
+    path = f"{SUMS}/sumByProduct"
+    [sort] = [p for p in node.get("/openapi.json").json()["paths"][path]["get"]["parameters"] if p.get("name") == "sort"]
+    keys = ["id", "productName", "qty", "net.amount", "day", "taxRate", "paymentMethod"]
+    offered = [key for key in keys if re.match(sort["schema"]["items"]["pattern"], key)]
+    assert offered == [key for key in keys if node.get(path, params={"sort": key}).ok] == keys[:4]
 
 
 def test_sums_cover_a_range_over_the_end_of_a_month(make_node):
