@@ -31,7 +31,7 @@ calls=6 0
 
 totals: 1000 20 19 2 16 16 2 7 3
 """.splitlines()
-TIMER_THREAD = ["events: Ir", "fn=start_thread", "cfn=caf::detail::simple_actor_clock::run()", "calls=1 0", "0 70", "totals: 80"]
+TIMER_THREAD = ["events: Ir", "fn=start_thread", "cfn=crema::actors::actor_clock::deliver_due()", "calls=1 0", "0 70", "totals: 80"]
 
 
 def test_calls_have_their_inclusive_costs_and_an_allocation_counts_once():
