@@ -83,7 +83,7 @@ action sign_out(const site& s, const request& r) {
   const auto& tokens = s.auth.tokens();
   if (!tokens) return answer;
   const auto now_s = r.now.ms / 1000;
-  // A node that does not admit tokens yet still signs them out.
+  // admit() rejects every token while the node is behind on sign-outs, but the audit log still needs the name.
   if (const auto v = tokens->verify_credential(std::string(token), now_s); v.requester)
     answer.signed_in_or_out = identity::name_of(*v.requester);
   auto revoked = tokens->revoke(std::string(token), now_s);

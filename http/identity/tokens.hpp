@@ -75,7 +75,7 @@ class token_verifier {
   /// Makes all revocations so far durable. It blocks, and throws if they cannot be stored; a later call then tries again. Thread-safe.
   void store_revocations(std::int64_t now_s);
   bool has_unstored_revocations() const noexcept { return stored_changes_ != changes_; }
-  /// Whether other nodes may have revocations from the time when this node was down. No token must be accepted until it has them.
+  /// Whether other nodes may have revocations from the time when this node was down. While this is true, admit no token.
   bool is_behind() const noexcept { return is_behind_; }
   void set_behind(bool is_behind) noexcept { is_behind_ = is_behind; }
   const revocation_list& revoked() const noexcept { return revoked_; }

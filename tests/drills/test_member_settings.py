@@ -125,6 +125,22 @@ def test_a_node_that_starts_alone_accepts_no_token_until_it_has_the_sign_outs(tm
         cluster.end()
 
 
+def test_a_node_does_not_wait_for_the_sign_outs_of_a_drained_node(tmp_path, people):
+    cluster = Cluster(tmp_path, settings={**TOKEN, **people.settings, "cluster.shards": 2, "cluster.replicas": 1}, names=["n1", "n2"])
+    headers = {"Authorization": f"Bearer {people.token('barista')}"}
+    try:
+        n1, n2 = cluster.start().nodes.values()
+        assert run("cluster", "drain", "n2", "--url", n1.base, "--token", "drill").returncode == 0
+        n2.stop()
+        await_status(n2.launch())
+        wait_until(lambda: n2.get("/session", headers=headers).status_code == 200, "the drained node accepts the token")
+
+        cluster.end()
+        assert n1.start().get("/drinks", headers=headers).status_code == 200
+    finally:
+        cluster.end()
+
+
 def test_the_only_node_of_a_cluster_accepts_tokens_after_a_restart(tmp_path, people):
     cluster = Cluster(tmp_path, settings={**TOKEN, **people.settings}, names=["n1"])
     try:
